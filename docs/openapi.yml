@@ -385,7 +385,7 @@ components:
       required: [id, url, intervalMs, ttlSeconds, status, reason]
       properties:
         id: {type: string}
-        url: {type: [string, "null"]}
+        url: {type: [string, "null"], description: Its query is masked unless the user may write the instance.}
         intervalMs: {type: [integer, "null"], format: int64}
         ttlSeconds: {type: [integer, "null"], format: int64}
         status: {type: string, enum: [pending, passing, warning, critical]}

@@ -93,7 +93,7 @@ public record CatalogueClient(JsonClient http) {
 
     private final BufferedReader text;
 
-    Lines(HttpResponse<InputStream> response) {
+    public Lines(HttpResponse<InputStream> response) {
       text = new BufferedReader(new InputStreamReader(response.body(), UTF_8));
     }
 

@@ -78,6 +78,10 @@ public record NamespaceKeys(String name) {
     return root() + RESERVED + "alive/";
   }
 
+  public String nodes() {
+    return root() + RESERVED + "nodes/";
+  }
+
   public String config() {
     return root() + "/config/";
   }

@@ -5,7 +5,6 @@ import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.Version;
 import io.mooring.base.Check;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.machine.mvcc.KeyValueCodec;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.ArrayDeque;
@@ -54,7 +53,7 @@ final class KeyHistory {
                   .put("revision", Long.toString(probeRevision + 1))
                   .put("deleted", true));
         }
-        rows.add(row(version, oldest));
+        rows.add(row(keys, version, oldest));
         probeRevision = version.modRevision() - 1;
       }
       if (rows.size() >= MAX_VERSIONS || keys.isOutOfTime()) {
@@ -65,9 +64,9 @@ final class KeyHistory {
     return probeRevision >= oldest ? history.put("next", Long.toString(probeRevision)) : history;
   }
 
-  private static JsonObject row(Version version, long oldest) {
+  private static JsonObject row(ReadableKeys keys, Version version, long oldest) {
     byte[] payload = Check.present(version.payload(), "version has no payload");
-    return KeyRows.putValuePreview(new JsonObject(), KeyValueCodec.value(payload))
+    return KeyRows.putValuePreview(new JsonObject(), keys.valueOf(payload))
         .put("revision", Long.toString(version.modRevision()))
         .put("readAt", Long.toString(Math.max(oldest, version.modRevision())))
         .put("version", Long.toString(version.version()))
@@ -144,7 +143,7 @@ final class KeyHistory {
       if (version == null) {
         row.put("deleted", true);
       } else {
-        row.mergeIn(row(version, revision));
+        row.mergeIn(row(keys, version, revision));
       }
     }
   }

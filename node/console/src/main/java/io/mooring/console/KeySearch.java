@@ -2,8 +2,8 @@ package io.mooring.console;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.storage.VersionCursor;
+import io.mooring.api.util.Buffers;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.machine.mvcc.KeyValueCodec;
 import io.vertx.core.json.JsonObject;
 import java.nio.ByteBuffer;
 
@@ -45,7 +45,7 @@ record KeySearch(ByteString prefix, ByteString text, boolean inValues) {
           advanced = true;
           if (step == VersionCursor.Step.VERSION) {
             scanned++;
-            addIfMatches(cursor, needle, rows);
+            addIfMatches(keys, cursor, needle, rows);
           }
         }
       }
@@ -53,14 +53,14 @@ record KeySearch(ByteString prefix, ByteString text, boolean inValues) {
     return found.put("scanned", scanned);
   }
 
-  private void addIfMatches(VersionCursor cursor, byte[] needle, KeyRows rows) {
+  private void addIfMatches(ReadableKeys keys, VersionCursor cursor, byte[] needle, KeyRows rows) {
     ByteBuffer key = cursor.key();
     boolean keyMatches = contains(key, needle);
     if (!keyMatches && !inValues) {
       return;
     }
     ByteString name = ByteString.copyFrom(key);
-    ByteString value = KeyValueCodec.parse(cursor.payload()).getValue();
+    ByteString value = keys.valueOf(Buffers.toArray(cursor.payload()));
     if (keyMatches || contains(value.asReadOnlyByteBuffer(), needle)) {
       KeyRows.putValuePreview(rows.add(name), value)
           .put("revision", Long.toString(cursor.modRevision()))

@@ -6,7 +6,6 @@ import com.google.protobuf.ByteString;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.machine.mvcc.KeyRange;
-import io.mooring.machine.mvcc.KeyValueCodec;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.Arrays;
@@ -176,7 +175,7 @@ final class LockQueues {
   private static void describe(JsonObject row, Request request, ReadableKeys keys, long revision) {
     Version version = keys.get(request.key.toByteArray(), revision, true);
     byte[] payload = version == null ? null : version.payload();
-    KeyRows.putValuePreview(row, payload == null ? ByteString.EMPTY : KeyValueCodec.value(payload))
+    KeyRows.putValuePreview(row, payload == null ? ByteString.EMPTY : keys.valueOf(payload))
         .put("created", Long.toString(request.createRevision))
         .put("lease", Long.toString(request.leaseId));
   }

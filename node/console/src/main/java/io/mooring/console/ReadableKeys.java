@@ -14,6 +14,7 @@ import io.mooring.machine.auth.Caller;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyRangeSet;
+import io.mooring.machine.mvcc.KeyValueCodec;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.read.ReaderPool;
 import io.mooring.service.call.AccessControl;
@@ -96,7 +97,7 @@ final class ReadableKeys {
 
   /**
    * Returns the unfiltered engine snapshot. Callers must expose only the keys that {@link
-   * #readableRanges} or {@link #contains} allows.
+   * #readableRanges} or {@link #contains} allows, and values only through {@link #valueOf}.
    */
   Snapshot snapshot() {
     return snapshot;
@@ -187,6 +188,11 @@ final class ReadableKeys {
       throw EtcdError.PERMISSION_DENIED.exception();
     }
     return snapshot.get(key, revision, withPayload);
+  }
+
+  /** Returns the value in an encoded key-value, as a Range would show it to the user. */
+  ByteString valueOf(byte[] payload) {
+    return KeyValueCodec.value(Authorizer.maskFor(view.auth(), caller.user()).apply(payload));
   }
 
   boolean contains(ByteBuffer key) {

@@ -122,6 +122,19 @@ public final class RegistryAccess {
               && reader.mayRead(Keys.prefix(any.standbyKey()).range()));
     }
 
+    /**
+     * Returns whether the caller may see the credentials in the checks of a service, or of a
+     * namespace's {@linkplain ServiceName#nodesOf nodes}.
+     */
+    public boolean maySeeCredentials(ServiceName service) {
+      if (!reader.view().auth().enabled()) {
+        return true;
+      }
+      InstanceName any = new InstanceName(service, "");
+      return reader.mayWrite(Keys.prefix(any.servingKey()).range())
+          && reader.mayWrite(Keys.prefix(any.standbyKey()).range());
+    }
+
     /** Returns the caller's user name, which is empty while authentication is disabled. */
     public String userName() {
       return reader.user();

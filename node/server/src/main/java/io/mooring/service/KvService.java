@@ -3,15 +3,19 @@ package io.mooring.service;
 import io.mooring.admission.Admission;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
+import io.mooring.api.etcdserverpb.Compare;
 import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Budget.Priority;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
+import io.mooring.machine.mvcc.CredentialMask;
+import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.machine.mvcc.RequestValidation;
 import io.mooring.machine.mvcc.TxnShape;
@@ -23,6 +27,8 @@ import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.ReplyStream;
 import io.vertx.core.Future;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.function.Supplier;
 
 /**
@@ -89,10 +95,41 @@ public final class KvService {
   /** Serves KV.Txn. A read-only transaction is served like a range, without a proposal. */
   public Future<ReplyBuffer> txn(CallContext call, TxnRequest request) {
     Priority priority = InstanceTransactions.priorityOf(request);
-    return txn(
-        priority == Priority.ORDINARY ? call : call.withPriority(priority),
-        request,
-        limits.maxTxnOps());
+    CallContext context = priority == Priority.ORDINARY ? call : call.withPriority(priority);
+    List<KeyRange> ordered = access.isAuthEnabled() ? instancesComparedByOrder(request) : List.of();
+    return ordered.isEmpty()
+        ? txn(context, request, limits.maxTxnOps())
+        : access
+            .authorizeLocal(context, () -> Access.writing(ordered))
+            .compose(allowed -> txn(context, request, limits.maxTxnOps()));
+  }
+
+  /**
+   * Returns the ranges in which a transaction tests whether an instance's value is less or greater
+   * than another, at any depth. A binary search would reveal what the {@link CredentialMask} hides,
+   * so this needs write permission. A compare cannot use the masked value, because it decides what
+   * every member writes.
+   */
+  private static List<KeyRange> instancesComparedByOrder(TxnRequest txn) {
+    List<KeyRange> found = new ArrayList<>();
+    for (Compare compare : txn.getCompareList()) {
+      if (compare.getTarget() == Compare.CompareTarget.VALUE
+          && (compare.getResult() == Compare.CompareResult.LESS
+              || compare.getResult() == Compare.CompareResult.GREATER)) {
+        KeyRange keys = KeyRange.of(compare.getKey(), compare.getRangeEnd());
+        if (CredentialMask.mayAffect(keys)) {
+          found.add(keys);
+        }
+      }
+    }
+    for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
+      for (RequestOp op : branch) {
+        if (op.hasRequestTxn()) {
+          found.addAll(instancesComparedByOrder(op.getRequestTxn()));
+        }
+      }
+    }
+    return found;
   }
 
   /**
@@ -140,8 +177,10 @@ public final class KvService {
   private Future<ReplyBuffer> readOnlyTxn(
       CallContext context, TxnRequest request, View view, long startNs) {
     long readStartNs = context.loop().nowNs();
-    return reader
-        .read(request, view, context.deadlineNs(), context.clientIdentity())
+    return access
+        .maskFor(context, view, () -> Access.of(request))
+        .compose(mask ->
+            reader.read(request, mask, view, context.deadlineNs(), context.clientIdentity()))
         .onComplete(reply -> {
           long nowNs = context.loop().nowNs();
           stats.readOnlyTxns.record(reply.succeeded(), nowNs - startNs);
@@ -182,13 +221,15 @@ public final class KvService {
   private Future<ReplyBuffer> range(
       CallContext context, RangeRequest request, View view, long startNs) {
     long readStartNs = context.loop().nowNs();
-    return reader
-        .read(
-            RangeQuery.of(request),
-            request.getRevision(),
-            view,
-            context.deadlineNs(),
-            context.clientIdentity())
+    return access
+        .maskFor(context, view, () -> Access.of(request))
+        .compose(mask ->
+            reader.read(
+                RangeQuery.of(request, mask),
+                request.getRevision(),
+                view,
+                context.deadlineNs(),
+                context.clientIdentity()))
         .onComplete(reply -> {
           long nowNs = context.loop().nowNs();
           stats.scans.record(reply.succeeded(), nowNs - readStartNs);
@@ -210,12 +251,15 @@ public final class KvService {
     stats.ranges.increment();
     authorizedView(context, request.getSerializable(), () -> Access.of(request))
         .compose(view ->
-            reader.stream(
-                RangeQuery.of(request),
-                request.getRevision(),
-                view,
-                limits.maxRequestBytes(),
-                context.clientIdentity()))
+            access
+                .maskFor(context, view, () -> Access.of(request))
+                .compose(mask ->
+                    reader.stream(
+                        RangeQuery.of(request, mask),
+                        request.getRevision(),
+                        view,
+                        limits.maxRequestBytes(),
+                        context.clientIdentity())))
         .onSuccess(range -> {
           replies.onClose(range::close);
           sendNext(range, replies);

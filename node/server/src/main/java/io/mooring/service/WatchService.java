@@ -142,7 +142,7 @@ public final class WatchService {
     private boolean everAuthorized;
 
     /** The most recently authenticated user of the stream. */
-    private String user = "";
+    private volatile String user = "";
 
     Stream(CallContext context, ReplyStream replies) {
       this.context = context;
@@ -150,6 +150,7 @@ public final class WatchService {
       this.queue = queues.open(replies, this::onWritable);
       this.session = hub.open(queue);
       session.setClient(this);
+      session.setMask(key -> Authorizer.maskFor(consensus.view().auth(), user).appliesTo(key));
       replies.onDrain(this::onWritable);
       replies.onClose(this::onClosed);
       streams.add(this);

@@ -1,21 +1,34 @@
 package io.mooring.registry.api;
 
 import static io.mooring.testing.JsonClient.base64;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RangeStreamResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.registry.api.CatalogueRoutes.Route;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.CatalogueClient.Lines;
+import io.mooring.testing.JsonClient;
 import io.mooring.testing.MetricsPage;
+import io.mooring.testing.RawClient;
 import io.mooring.testing.TestNode;
+import io.vertx.core.json.JsonObject;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
+import java.net.URLEncoder;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Function;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
@@ -207,6 +220,108 @@ class CatalogueAccessTest {
       root.register("c", "late", "east", 0);
       assertThat(lines.nextChange()).isEqualTo("error");
     }
+  }
+
+  /** Adds a user with one permission, on a namespace, and logs it in. */
+  private static CatalogueClient userOf(String namespace, String type) {
+    String name = namespace + "-" + type;
+    addUser(name);
+    grant(name, type, "/namespaces/" + namespace + "/");
+    return as(name);
+  }
+
+  private static String withCheck(String secret) {
+    String check = "{'url':'http://h/?$','headers':{'A':'$'},'body':'$'}".replace("$", secret);
+    return "{'endpoints':['tcp://h:1'],'Addr':'h:1','checks':[" + check + "]}";
+  }
+
+  /** Returns a response as text, with its values decoded. */
+  private static String decoded(JsonObject response) {
+    return Pattern.compile("(?<=\"(?:value|preview)\":\")[^\"]*")
+        .matcher(response.encode())
+        .replaceAll(value -> Matcher.quoteReplacement(JsonClient.text(value.group())));
+  }
+
+  @Test
+  void onlyWritersOfAnInstanceSeeTheCredentialsOfItsChecks() {
+    CatalogueClient owner = userOf("masks", "READWRITE");
+    CatalogueClient caller = userOf("masks", "READ");
+    grant("masks-READ", "READWRITE", "/masks/");
+    String directory = "/namespaces/masks/services/pay/";
+    owner.put(directory + "a", withCheck("hunter1"), 0);
+    owner.put(directory + "a", withCheck("hunter2"), 0);
+    String all = range(directory);
+    String one = "'key':'" + base64(directory + "a") + "'";
+    String read = "{'request_range':{" + all + "}}";
+    String write = "{'request_put':{'key':'" + base64("/masks/a") + "'}}";
+    grant("masks-READWRITE", "READWRITE", "/masks/");
+    String query = URLEncoder.encode(base64(directory + "a"), UTF_8);
+    Map<String, String> requests = new LinkedHashMap<>();
+    requests.put("/v3/kv/range", "{" + all + "}");
+    requests.put("/v3/kv/range?point", "{" + one + "}");
+    requests.put("/v3/kv/range?sorted", "{" + all + ",'sort_target':'MOD','limit':1}");
+    requests.put("/v3/kv/txn", "{'success':[{'request_txn':{'success':[" + read + "]}}]}");
+    requests.put("/v3/kv/txn?writing", "{'success':[" + write + "," + read + "]}");
+    String election = "{'name':'" + base64("/namespaces/masks/services/pay") + "'}";
+    requests.put("/v3/election/leader", election);
+    requests.put("/console/api/keys/history?key=" + query, "");
+    requests.put("/console/api/keys/search?prefix=" + query, "");
+    requests.put("/console/api/keys/changes?prefix=" + query, "");
+
+    for (CatalogueClient user : List.of(root, owner, caller)) {
+      List<JsonObject> responses = new ArrayList<>();
+      requests.forEach((path, body) -> responses.add(user.call("POST " + path, body)));
+      responses.add(user.get("instances?namespace=masks"));
+      responses.add(user.get("changes?namespace=masks"));
+      String watch = "{'create_request':{" + all + ",'prev_kv':true,'start_revision':1}}";
+      try (Lines events = new Lines(user.open("POST /v3/watch", watch));
+          Lines leaders = new Lines(user.open("POST /v3/election/observe", election))) {
+        events.next();
+        responses.add(events.next());
+        responses.add(leaders.next());
+        owner.put(directory + "a", withCheck("hunter3"), 0);
+        responses.add(events.next());
+        responses.add(leaders.next());
+      }
+      for (JsonObject response : responses) {
+        if (user.equals(caller)) {
+          assertThat(decoded(response)).contains("http://h/?*******").doesNotContain("hunter");
+        } else {
+          assertThat(decoded(response)).contains("http://h/?hunter").doesNotContain("*");
+        }
+      }
+    }
+    String token =
+        nobody.rpc("auth/authenticate", "{'name':'masks-READ','password':'p'}").getString("token");
+    try (RawClient grpc = RawClient.withToken(node.clientPort(), token)) {
+      RangeRequest get =
+          RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8(directory + "a")).build();
+      RangeStreamResponse type = RangeStreamResponse.getDefaultInstance();
+      assertThat(grpc.first("etcdserverpb.KV/RangeStream", get, type).value().toString())
+          .contains("http://h/?*******")
+          .doesNotContain("hunter");
+    }
+  }
+
+  @Test
+  void theOrderOfValuesRevealsNoCredentials() {
+    CatalogueClient owner = userOf("order", "READWRITE");
+    CatalogueClient caller = userOf("order", "READ");
+    String directory = "/namespaces/order/services/pay/";
+    owner.put(directory + "a", withCheck("2"), 0);
+    owner.put(directory + "b", withCheck("1"), 0);
+    String lowest =
+        "{" + range(directory) + ",'sort_target':'VALUE','sort_order':'ASCEND','limit':1}";
+    assertThat(owner.rpc("kv/range", lowest).encode()).contains(base64(directory + "b"));
+    assertThat(caller.rpc("kv/range", lowest).encode()).contains(base64(directory + "a"));
+
+    String compare =
+        "{'failure':[{'request_txn':{'compare':[{'key':'%s','target':'VALUE','result':'%s'}]}}]}";
+    String less = compare.formatted(base64(directory + "a"), "LESS");
+    assertThat(caller.outcome("POST /v3/kv/txn", less)).startsWith("403");
+    owner.rpc("kv/txn", less);
+    caller.rpc("kv/txn", compare.formatted(base64(directory + "a"), "EQUAL"));
+    caller.rpc("kv/txn", compare.formatted(base64("/namespaces/order/config/a"), "LESS"));
   }
 
   private static String statusOf(CatalogueClient caller, String line, String body) {

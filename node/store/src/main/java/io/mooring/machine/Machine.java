@@ -13,7 +13,6 @@ import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
-import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.AuthCommand;
 import io.mooring.api.internalpb.CheckpointLeases;
 import io.mooring.api.internalpb.Command;
@@ -36,6 +35,7 @@ import io.mooring.machine.hash.StateHash;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.lease.LeaseTable;
+import io.mooring.machine.mvcc.CredentialMask;
 import io.mooring.machine.mvcc.DeferredReads;
 import io.mooring.machine.mvcc.DeleteTarget;
 import io.mooring.machine.mvcc.InlineReadBudget;
@@ -238,7 +238,7 @@ public final class Machine {
     return switch (command.getBodyCase()) {
       case PUT -> put(batch, command.getPut(), effects, budget);
       case DELETE_RANGE -> deleteRange(batch, command.getDeleteRange(), effects, budget);
-      case TXN -> txn(batch, command.getTxn(), effects, budget);
+      case TXN -> txn(batch, command, effects, budget);
       case COMPACTION -> compact(command.getCompaction());
       case LEASE_GRANT -> grant(batch, index, command, effects);
       case LEASE_REVOKE -> revoke(batch, command.getLeaseRevoke(), effects);
@@ -350,11 +350,15 @@ public final class Machine {
         : finish(writer, response);
   }
 
-  private Outcome txn(
-      WriteBatch batch, TxnRequest request, Effects effects, InlineReadBudget budget) {
+  private Outcome txn(WriteBatch batch, Command command, Effects effects, InlineReadBudget budget) {
     KeyWriter writer = keyWriter(batch, effects);
+    CredentialMask mask =
+        command.getByMember()
+            ? CredentialMask.NONE
+            : Authorizer.maskFor(auth.table(), command.getUser());
     TxnExecutor.Result result =
-        TxnExecutor.write(request, batch, writer, compactRevision, leases::exists, budget);
+        TxnExecutor.write(
+            command.getTxn(), batch, writer, compactRevision, leases::exists, budget, mask);
     if (result.rejection() != null) {
       Check.that(!writer.changed(), "a rejected transaction modified the store (M8)");
       return Outcome.rejected(revision, result.rejection());

@@ -18,6 +18,7 @@ import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.Outcome;
 import io.mooring.machine.View;
+import io.mooring.machine.mvcc.CredentialMask;
 import io.mooring.machine.mvcc.DeferredReads;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.machine.mvcc.RangeScan;
@@ -463,28 +464,29 @@ public final class RangeReader {
    * @return the encoded {@code TxnResponse}, which the caller owns
    */
   public Future<ReplyBuffer> read(
-      TxnRequest request, View view, long deadlineNs, ClientIdentity client) {
+      TxnRequest request, CredentialMask mask, View view, long deadlineNs, ClientIdentity client) {
     return runOnReader(
             () -> {
               checkDeadline(deadlineNs);
-              return readTxn(request, view, client);
+              return readTxn(request, mask, view, client);
             })
         .recover(cause -> {
           View newer = newestView.get();
           return cause == COMPACTED_DURING_READ && newer.revision() > view.revision()
-              ? read(request, newer, deadlineNs, client)
+              ? read(request, mask, newer, deadlineNs, client)
               : Future.failedFuture(cause);
         });
   }
 
-  private ReplyBuffer readTxn(TxnRequest request, View view, ClientIdentity client) {
+  private ReplyBuffer readTxn(
+      TxnRequest request, CredentialMask mask, View view, ClientIdentity client) {
     try (Snapshot snapshot = view.engine().snapshot()) {
       long compactRevision = snapshot.state().compactRevision();
       if (compactRevision > view.revision()) {
         throw COMPACTED_DURING_READ;
       }
       TxnExecutor.Result result =
-          TxnExecutor.read(request, snapshot, view.revision(), compactRevision);
+          TxnExecutor.read(request, snapshot, view.revision(), compactRevision, mask);
       DeferredReads reads = result.deferred();
       if (reads == null) {
         throw Check.present(

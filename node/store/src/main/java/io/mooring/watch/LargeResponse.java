@@ -134,7 +134,7 @@ final class LargeResponse implements LargeRevisionReads.Read<LargeResponse.Part>
       }
     }
     WireBuffer joined = new WireBuffer(bytes);
-    events.forEach(event -> event.writeTo(joined, share.prevKv));
+    events.forEach(event -> event.writeTo(joined, share.prevKv, watcher.session().mask()));
     return new Part(joined, sub, snapshot.state().compactRevision());
   }
 

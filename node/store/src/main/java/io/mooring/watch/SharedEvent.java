@@ -5,6 +5,7 @@ import io.mooring.api.mvccpb.Event;
 import io.mooring.api.mvccpb.KeyValue;
 import io.mooring.apply.ChangeEvent;
 import io.mooring.base.WireBuffer;
+import io.mooring.machine.mvcc.CredentialMask;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +21,11 @@ final class SharedEvent {
   private final long revision;
   private final ChangeEvent change;
 
+  /** The masked key-values, which are computed at most once for all watchers. */
+  private byte @Nullable [] maskedKv;
+
+  private byte @Nullable [] maskedPrevKv;
+
   SharedEvent(long revision, ChangeEvent change) {
     this.revision = revision;
     this.change = change;
@@ -34,7 +40,8 @@ final class SharedEvent {
   }
 
   /** Appends the encoded element. */
-  void writeTo(WireBuffer to, boolean prevKv) {
+  void writeTo(WireBuffer to, boolean prevKv, CredentialMask mask) {
+    boolean masked = mask.appliesTo(change.key());
     byte[] previous = prevKv ? change.prevKv() : null;
     int kvBytes = kvBytes();
     to.beginDelimitedField(WatchResponse.EVENTS_FIELD_NUMBER, eventBytes(kvBytes, previous));
@@ -44,11 +51,25 @@ final class SharedEvent {
       to.writeBytesField(KeyValue.KEY_FIELD_NUMBER, change.key());
       to.writeInt64Field(KeyValue.MOD_REVISION_FIELD_NUMBER, revision);
     } else {
-      to.writeBytesField(Event.KV_FIELD_NUMBER, change.kv());
+      to.writeBytesField(Event.KV_FIELD_NUMBER, masked ? maskedKv() : change.kv());
     }
     if (previous != null) {
-      to.writeBytesField(Event.PREV_KV_FIELD_NUMBER, previous);
+      to.writeBytesField(Event.PREV_KV_FIELD_NUMBER, masked ? maskedPrevKv(previous) : previous);
     }
+  }
+
+  private byte[] maskedKv() {
+    if (maskedKv == null) {
+      maskedKv = CredentialMask.mask(change.kv());
+    }
+    return maskedKv;
+  }
+
+  private byte[] maskedPrevKv(byte[] previous) {
+    if (maskedPrevKv == null) {
+      maskedPrevKv = CredentialMask.mask(previous);
+    }
+    return maskedPrevKv;
   }
 
   /** Returns the number of bytes that {@link #writeTo} appends. */

@@ -109,7 +109,7 @@ public final class WatchResponses {
     to.writeBoolField(FRAGMENT, moreFragments);
     List<SharedEvent> events = watcher.pending();
     for (int i = first; i < end; i++) {
-      events.get(i).writeTo(to, watcher.spec().prevKv());
+      events.get(i).writeTo(to, watcher.spec().prevKv(), watcher.session().mask());
     }
     return to;
   }

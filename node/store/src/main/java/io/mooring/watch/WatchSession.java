@@ -7,6 +7,7 @@ import io.mooring.base.BackPressure;
 import io.mooring.base.Check;
 import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
+import io.mooring.machine.mvcc.CredentialMask;
 import io.mooring.machine.mvcc.KeyRange;
 import it.unimi.dsi.fastutil.longs.Long2ObjectLinkedOpenHashMap;
 import java.util.ArrayList;
@@ -31,6 +32,7 @@ public final class WatchSession {
   private Loop.@Nullable Timer progressTimer;
   private boolean closed;
   private @Nullable WatchClient client;
+  private CredentialMask mask = CredentialMask.NONE;
 
   /**
    * The number of progress requests that are waiting for the hub to reach {@link
@@ -300,6 +302,16 @@ public final class WatchSession {
   /** Returns the number of control responses that are waiting for a large response to finish. */
   public int deferredResponses() {
     return outbox.deferredCount();
+  }
+
+  /** Sets the mask for all events. Call it before creating a watcher. */
+  public void setMask(CredentialMask mask) {
+    this.mask = mask;
+  }
+
+  /** May be called on any thread. */
+  CredentialMask mask() {
+    return mask;
   }
 
   /** Sets the stream's client. The member's own streams have none. */

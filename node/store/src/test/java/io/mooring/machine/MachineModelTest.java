@@ -18,6 +18,7 @@ import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Volume;
 import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;
+import io.mooring.machine.mvcc.CredentialMask;
 import io.mooring.machine.mvcc.KeyValueCodec;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.machine.mvcc.RangeResult;
@@ -229,7 +230,8 @@ class MachineModelTest {
       Outcome expected = model.apply(Command.newBuilder().setTxn(request).build());
       try (Snapshot snapshot = fixture.engine.snapshot()) {
         TxnExecutor.Result actual =
-            TxnExecutor.read(request, snapshot, model.revision(), model.compactRevision);
+            TxnExecutor.read(
+                request, snapshot, model.revision(), model.compactRevision, CredentialMask.NONE);
         assertThat(actual.rejection()).as(as).isEqualTo(expected.rejection());
         if (actual.deferred() != null) {
           assertThat(LateReplies.complete(actual.deferred(), snapshot))

@@ -20,6 +20,7 @@ import io.mooring.base.MemoryAccount;
 import io.mooring.base.WireBuffer;
 import io.mooring.eventloop.ClientIdentity;
 import io.mooring.machine.View;
+import io.mooring.machine.mvcc.CredentialMask;
 import io.mooring.machine.mvcc.RangeQuery;
 import io.mooring.simulated.SimScheduler;
 import io.mooring.storage.memory.MemoryEngineProvider;
@@ -166,7 +167,8 @@ class RangeReaderTest {
         txn.addSuccess(RequestOp.newBuilder().setRequestRange(range));
       }
       Future<ReplyBuffer> reply =
-          reader(view).read(txn.build(), view, Long.MAX_VALUE, ClientIdentity.MEMBER);
+          reader(view)
+              .read(txn.build(), CredentialMask.NONE, view, Long.MAX_VALUE, ClientIdentity.MEMBER);
       tasks.remove().run();
       scheduler.runReady();
       WireBuffer bytes = reply.result().bytes();
@@ -212,7 +214,8 @@ class RangeReaderTest {
           TxnRequest.newBuilder().addSuccess(RequestOp.newBuilder().setRequestRange(get)).build();
 
       Future<ReplyBuffer> reply =
-          reader(onDisk(engine)).read(txn, old, Long.MAX_VALUE, ClientIdentity.MEMBER);
+          reader(onDisk(engine))
+              .read(txn, CredentialMask.NONE, old, Long.MAX_VALUE, ClientIdentity.MEMBER);
       runAllTasks();
 
       TxnResponse response = TxnResponse.parseFrom(reply.result().bytes().toByteArray());

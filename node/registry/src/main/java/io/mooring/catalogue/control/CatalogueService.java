@@ -87,6 +87,12 @@ public final class CatalogueService {
       return !auth.enabled() || Authorizer.check(auth, caller, Access.reading(keys)) == null;
     }
 
+    /** Returns whether the caller may write the keys, and so see their checks' credentials. */
+    public boolean mayWrite(KeyRange keys) {
+      AuthTable auth = view.auth();
+      return !auth.enabled() || Authorizer.check(auth, caller, Access.writing(keys)) == null;
+    }
+
     @Override
     public byte @Nullable [] nextReadable(byte[] key) {
       return Authorizer.nextReadable(view.auth(), caller, key);

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.TextFormat;
+import io.mooring.api.registry.CheckCredentials;
 import io.mooring.apply.DeleteCause;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Change;
@@ -38,7 +39,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Builds the API's JSON for one user, omitting overrides that the user may not read. */
+/**
+ * Builds the API's JSON for one user, omitting overrides that the user may not read, and masking
+ * the check URLs of instances that it may not write.
+ */
 public final class CatalogueJson {
 
   private final AuthorizedCaller reader;
@@ -100,7 +104,9 @@ public final class CatalogueJson {
         .put("lease", lease(instance.leaseId()))
         .put("ownerObeys", instance.storesOverridesInKey())
         .put("via", instance.origin().via().isEmpty() ? null : instance.origin().via())
-        .put("checks", new JsonArray(instance.checks().stream().map(CatalogueJson::check).toList()))
+        .put(
+            "checks",
+            new JsonArray(instance.checks().stream().map(check -> check(instance, check)).toList()))
         .put(
             "control",
             instanceOverride != null && mayRead(instanceOverride)
@@ -108,15 +114,22 @@ public final class CatalogueJson {
                 : null);
   }
 
-  private static JsonObject check(HealthCheck check) {
+  private JsonObject check(Instance instance, HealthCheck check) {
     Probe probe = check.probe();
     return new JsonObject()
-        .put("id", check.id())
-        .put("url", probe == null ? null : probe.url())
+        .put("id", visibleUrl(instance, check.id()))
+        .put("url", probe == null ? null : visibleUrl(instance, probe.url()))
         .put("intervalMs", probe == null ? null : probe.intervalMs())
         .put("ttlSeconds", check.ttlSeconds() == 0 ? null : check.ttlSeconds())
         .put("status", check.state().text())
         .put("reason", check.reason());
+  }
+
+  /** Returns a check's URL as the user may see it. A check's ID may also be its URL. */
+  private String visibleUrl(Instance instance, String url) {
+    return reader.mayWrite(new KeyRange(instance.key(), null, true))
+        ? url
+        : CheckCredentials.maskUrl(url);
   }
 
   JsonObject problem(ServiceProblem problem, StatusTimes times) {
@@ -155,7 +168,7 @@ public final class CatalogueJson {
         + (cause.isEmpty() ? "" : ": " + cause);
   }
 
-  private static String describe(DeleteCause cause, Instance instance) {
+  private String describe(DeleteCause cause, Instance instance) {
     String byUser = cause.user().isEmpty() ? "" : " by " + cause.user();
     return switch (cause.kind()) {
       case LEASE_EXPIRED -> "lease expired";
@@ -168,7 +181,9 @@ public final class CatalogueJson {
       case HEALTH_CHECK ->
           instance.checks().stream()
               .filter(HealthCheck::leadsToRemoval)
-              .map(check -> check.id() + (check.reason().isEmpty() ? "" : ": " + check.reason()))
+              .map(check ->
+                  visibleUrl(instance, check.id())
+                      + (check.reason().isEmpty() ? "" : ": " + check.reason()))
               .collect(Collectors.joining("; ", "removed by a health check (", ")"));
       case UNKNOWN -> "cause unknown";
     };

@@ -10,6 +10,7 @@ import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
 import io.mooring.machine.lease.Lease;
+import io.mooring.machine.mvcc.CredentialMask;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
 import io.mooring.read.LeaseReader;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class AccessControl {
 
   private static final Future<Caller> ANONYMOUS = Future.succeededFuture(Caller.ANONYMOUS);
+  private static final Future<CredentialMask> NO_MASK = Future.succeededFuture(CredentialMask.NONE);
 
   /** How long {@link #catchUp} waits for ReadIndex. */
   private static final long CATCH_UP_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
@@ -197,6 +199,18 @@ public final class AccessControl {
     Function<Authorizer.AttachedKeys, @Nullable WireError> check =
         keys -> Authorizer.check(view.auth(), caller, access, keys);
     return leaseCount == 1 ? leases.withKeys(view, check) : leases.withKeysUnbatched(view, check);
+  }
+
+  /**
+   * Returns the mask for a read that has been authorized in a view.
+   *
+   * @param access as for {@link #authorizeLocal}
+   */
+  public Future<CredentialMask> maskFor(CallContext context, View view, Supplier<Access> access) {
+    return view.auth().enabled()
+            && access.get().reads().stream().anyMatch(CredentialMask::mayAffect)
+        ? authenticate(context).map(caller -> Authorizer.maskFor(view.auth(), caller.user()))
+        : NO_MASK;
   }
 
   /** Returns whether authentication is currently enabled. */

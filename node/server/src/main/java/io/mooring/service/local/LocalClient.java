@@ -24,6 +24,7 @@ import io.mooring.base.WireBuffer;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
+import io.mooring.machine.mvcc.CredentialMask;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;
@@ -262,6 +263,7 @@ public final class LocalClient {
           call,
           watched,
           fromRevision,
+          key -> Authorizer.maskFor(consensus.view().auth(), currentCaller().user()).appliesTo(key),
           listener);
     }
   }
@@ -302,9 +304,15 @@ public final class LocalClient {
     private boolean closed;
 
     private Watch(
-        WatchHub hub, CallContext call, KeyRange keys, long fromRevision, WatchListener listener) {
+        WatchHub hub,
+        CallContext call,
+        KeyRange keys,
+        long fromRevision,
+        CredentialMask mask,
+        WatchListener listener) {
       this.listener = listener;
       this.session = hub.open(this);
+      session.setMask(mask);
       // Use fragments, so that a large revision is never entirely in memory.
       WatchSpec spec = new WatchSpec(0, keys, fromRevision, false, false, false, false, true);
       if (!session.tryCreate(spec, call.clientIdentity())) {

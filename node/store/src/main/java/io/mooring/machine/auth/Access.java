@@ -116,7 +116,12 @@ public record Access(
 
   /** Returns write access to a range. */
   public static Access writing(KeyRange keys) {
-    return new Access(Privilege.PERMISSIONS, "", List.of(), List.of(keys), List.of(), List.of());
+    return writing(List.of(keys));
+  }
+
+  /** Returns write access to several ranges. */
+  public static Access writing(List<KeyRange> keys) {
+    return new Access(Privilege.PERMISSIONS, "", List.of(), keys, List.of(), List.of());
   }
 
   /** Returns read access to all keys of the given leases. */

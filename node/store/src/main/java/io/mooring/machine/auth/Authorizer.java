@@ -3,6 +3,7 @@ package io.mooring.machine.auth;
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
+import io.mooring.machine.mvcc.CredentialMask;
 import io.mooring.machine.mvcc.KeyRange;
 import java.util.List;
 import java.util.function.Predicate;
@@ -96,6 +97,16 @@ public final class Authorizer {
     return !auth.enabled()
         || isRoot(auth, caller)
         || auth.writable(caller.user()).ranges().stream().anyMatch(keys::overlaps);
+  }
+
+  /**
+   * Returns the mask for a user whose reads have been authorized. The name is empty only if the
+   * request began while authentication was disabled.
+   */
+  public static CredentialMask maskFor(AuthTable auth, String user) {
+    return !auth.enabled() || user.isEmpty() || auth.isRoot(user)
+        ? CredentialMask.NONE
+        : key -> !auth.mayWrite(user, new KeyRange(key, null, true));
   }
 
   /** Returns the names of the users who are allowed an access, sorted. */

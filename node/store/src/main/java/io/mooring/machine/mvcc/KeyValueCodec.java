@@ -10,6 +10,7 @@ import io.mooring.base.Check;
 import io.mooring.base.WireBuffer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.Arrays;
 
 /**
  * Encodes a version's payload, which is one complete {@code mvccpb.KeyValue}. Fields are in
@@ -91,6 +92,22 @@ public final class KeyValueCodec {
   public static long version(byte[] payload) {
     int at = fieldOffset(payload, VERSION);
     return at == NO_VALUE ? 0 : readVarint(payload, at);
+  }
+
+  /** Returns a copy of the key in a payload. */
+  static byte[] key(byte[] payload) {
+    int size = (int) readVarint(payload, 1);
+    int at = 1 + varintSize(size);
+    return Arrays.copyOfRange(payload, at, at + size);
+  }
+
+  /** Returns a copy of a payload with another value of the same size, which must not be 0. */
+  static byte[] overwriteValue(byte[] payload, byte[] value) {
+    int at = valueFieldOffset(payload);
+    Check.that(readVarint(payload, at) == value.length, "the new value has a different size");
+    byte[] copy = payload.clone();
+    System.arraycopy(value, 0, copy, at + varintSize(value.length), value.length);
+    return copy;
   }
 
   /** Returns the offset of the value's length prefix in a payload, or {@link #NO_VALUE}. */

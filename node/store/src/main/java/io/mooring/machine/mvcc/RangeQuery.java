@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * @param order the requested sort order
  * @param target the requested sort target
  * @param filter the bounds on mod and create revisions
+ * @param mask applied to values before they are sorted or returned
  */
 public record RangeQuery(
     KeyRange keys,
@@ -39,7 +40,8 @@ public record RangeQuery(
     boolean needsCount,
     SortOrder order,
     SortTarget target,
-    Filter filter) {
+    Filter filter,
+    CredentialMask mask) {
 
   /** How the key-values are sorted. */
   enum Plan {
@@ -67,8 +69,13 @@ public record RangeQuery(
     }
   }
 
-  /** Returns the query for a validated request. */
+  /** Returns the query for a validated request, with no mask. */
   public static RangeQuery of(RangeRequest request) {
+    return of(request, CredentialMask.NONE);
+  }
+
+  /** Returns the query for a user's validated request. */
+  public static RangeQuery of(RangeRequest request, CredentialMask mask) {
     Filter filter =
         new Filter(
             request.getMinModRevision(),
@@ -84,10 +91,11 @@ public record RangeQuery(
         true,
         request.getSortOrder(),
         request.getSortTarget(),
-        filter.equals(Filter.NONE) ? Filter.NONE : filter);
+        filter.equals(Filter.NONE) ? Filter.NONE : filter,
+        mask);
   }
 
-  /** Returns a query for all key-values in a range, in key order and without a count. */
+  /** Returns a query for all key-values in a range, in key order and without a count or mask. */
   static RangeQuery all(ByteString key, ByteString rangeEnd) {
     return new RangeQuery(
         KeyRange.of(key, rangeEnd),
@@ -98,7 +106,8 @@ public record RangeQuery(
         false,
         SortOrder.NONE,
         SortTarget.KEY,
-        Filter.NONE);
+        Filter.NONE,
+        CredentialMask.NONE);
   }
 
   /**
@@ -119,7 +128,8 @@ public record RangeQuery(
         false,
         SortOrder.NONE,
         SortTarget.KEY,
-        filter);
+        filter,
+        mask);
   }
 
   /**
@@ -215,7 +225,7 @@ public record RangeQuery(
   byte[] encoded(Version version) {
     byte[] payload = version.payload();
     if (!keysOnly && payload != null) {
-      return payload;
+      return mask.apply(payload);
     }
     return KeyValueCodec.encodeKeyOnly(
         version.key(),

@@ -162,7 +162,10 @@ public final class RangeScan implements AutoCloseable {
       return false;
     }
     emitted++;
-    deliver(query.keysOnly() ? ByteBuffer.wrap(query.encodedKeyOnly(at)) : at.payload());
+    deliver(
+        query.keysOnly()
+            ? ByteBuffer.wrap(query.encodedKeyOnly(at))
+            : query.mask().apply(at.payload()));
     return true;
   }
 

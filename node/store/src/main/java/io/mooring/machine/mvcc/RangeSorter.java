@@ -40,6 +40,7 @@ final class RangeSorter {
   private final @Nullable Item after;
 
   private final long maxBytes;
+  private final CredentialMask mask;
 
   /**
    * The first item in sort order that was evicted to stay within {@link #maxBytes}. Nothing at or
@@ -61,6 +62,7 @@ final class RangeSorter {
   private RangeSorter(
       RangeQuery query, long limit, boolean withPayload, long maxBytes, @Nullable Item after) {
     target = query.target();
+    mask = query.mask();
     descending = query.order() == SortOrder.DESCEND;
     maxItems = limit > 0 ? (int) Math.min(limit, Integer.MAX_VALUE) : Integer.MAX_VALUE;
     this.withPayload = query.wantsPayload() && (target == SortTarget.VALUE || withPayload);
@@ -203,6 +205,8 @@ final class RangeSorter {
     if (payload == null || target != SortTarget.VALUE) {
       return new Item(version, 0, 0);
     }
+    // The order must not reveal what the mask hides. This payload is the sorter's own copy.
+    System.arraycopy(mask.apply(payload), 0, payload, 0, payload.length);
     int field = KeyValueCodec.valueFieldOffset(payload);
     if (field == KeyValueCodec.NO_VALUE) {
       return new Item(version, 0, 0);

@@ -56,6 +56,7 @@ public final class TxnExecutor {
   private final LongPredicate leaseExists;
   private final @Nullable KeyWriter writer;
   private final InlineReadBudget budget;
+  private final CredentialMask mask;
   private final DeferredReads deferred;
 
   private TxnExecutor(
@@ -64,8 +65,10 @@ public final class TxnExecutor {
       long compactRevision,
       LongPredicate leaseExists,
       @Nullable KeyWriter writer,
-      InlineReadBudget budget) {
+      InlineReadBudget budget,
+      CredentialMask mask) {
     this.budget = budget;
+    this.mask = mask;
     this.deferred = new DeferredReads(baseRevision);
     this.reader = reader;
     this.baseRevision = baseRevision;
@@ -92,6 +95,8 @@ public final class TxnExecutor {
    * Executes a transaction, using a writer that has not changed anything yet.
    *
    * @param budget limits what is read for the response
+   * @param mask affects only the response's ranges. Previous values need no mask, because their
+   *     user may write them
    */
   public static Result write(
       TxnRequest request,
@@ -99,10 +104,12 @@ public final class TxnExecutor {
       KeyWriter writer,
       long compactRevision,
       LongPredicate leaseExists,
-      InlineReadBudget budget) {
+      InlineReadBudget budget,
+      CredentialMask mask) {
     Check.that(!writer.changed(), "the writer already has changes");
     TxnExecutor txn =
-        new TxnExecutor(batch, writer.revision(), compactRevision, leaseExists, writer, budget);
+        new TxnExecutor(
+            batch, writer.revision(), compactRevision, leaseExists, writer, budget, mask);
     writer.recordChangesIn(budget.hasCaller() ? txn.deferred : null);
     return txn.run(request);
   }
@@ -113,10 +120,15 @@ public final class TxnExecutor {
    * @param revision the current main revision of the state being read
    */
   public static Result read(
-      TxnRequest request, VersionReader reader, long revision, long compactRevision) {
+      TxnRequest request,
+      VersionReader reader,
+      long revision,
+      long compactRevision,
+      CredentialMask mask) {
     Check.that(TxnShape.isReadOnly(request), "a transaction that writes was sent as a read");
     InlineReadBudget none = InlineReadBudget.of(0, 0);
-    return new TxnExecutor(reader, revision, compactRevision, id -> false, null, none).run(request);
+    return new TxnExecutor(reader, revision, compactRevision, id -> false, null, none, mask)
+        .run(request);
   }
 
   private Result run(TxnRequest request) {
@@ -211,7 +223,7 @@ public final class TxnExecutor {
     }
     RangeResponse.Builder response = RangeResponse.newBuilder().setHeader(header());
     long atRevision = request.getRevision() > 0 ? request.getRevision() : readRevision;
-    RangeQuery query = RangeQuery.of(request);
+    RangeQuery query = RangeQuery.of(request, mask);
     try (RangeScan scan =
         new RangeScan(
             query, reader, atRevision, encoded -> response.addKvs(KeyValueCodec.parse(encoded)))) {

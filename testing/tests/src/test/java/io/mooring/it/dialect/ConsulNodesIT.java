@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.mooring.client.Get;
+import io.mooring.client.KeyRange;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
+import io.mooring.client.Permission;
 import io.mooring.it.cluster.Leaders;
 import io.mooring.testing.JsonClient;
 import io.mooring.testkit.MooringCluster;
@@ -635,6 +637,41 @@ class ConsulNodesIT {
       }
       assertThat(app.get("health/node/n")).contains("a check of its node is critical");
       assertThat(app.get("health/service/db?passing")).isEqualTo("[]");
+
+      try (MooringClient admin =
+          MooringClient.builder().urls(secured.clientUrls()).user("root", "r").build()) {
+        admin.auth().addRole("reader").join();
+        admin
+            .auth()
+            .grantPermission("reader", Permission.of(Permission.Access.READ, KeyRange.prefix("/")))
+            .join();
+        admin.auth().grantRole("app", "reader").join();
+      }
+      assertThatOnlyWritersSeeCredentials(secured, root, app);
+    }
+  }
+
+  private static void assertThatOnlyWritersSeeCredentials(
+      MooringCluster secured, ConsulClient writer, ConsulClient reader) {
+    String definition =
+        "'Definition':{'HTTP':'http://a:hunter@h/?hunter',"
+            + "'Header':{'A':['hunter']},'Body':'hunter'}";
+    writer.put(
+        CATALOG,
+        "{'Node':'m','Address':'h','Service':{'Service':'web'},'Checks':"
+            + "[{'Name':'a',%s},{'Name':'b','ServiceID':'web',%s}]}"
+                .formatted(definition, definition));
+    for (String path : List.of("service/web", "checks/web", "node/m", "state/any")) {
+      assertThat(writer.get("health/" + path)).contains("hunter").doesNotContain("*");
+      assertThat(reader.get("health/" + path)).contains("@h/?******").doesNotContain("hunter");
+    }
+    try (MooringClient raw =
+        MooringClient.builder().urls(secured.clientUrls()).user("app", "p").build()) {
+      assertThat(raw.blocking().execute(Get.prefix("/")).keyValues())
+          .map(key -> key.value().toString())
+          .filteredOn(value -> value.contains("Definition"))
+          .hasSize(2)
+          .noneMatch(value -> value.contains("hunter"));
     }
   }
 }

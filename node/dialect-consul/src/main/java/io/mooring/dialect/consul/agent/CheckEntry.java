@@ -3,6 +3,8 @@ package io.mooring.dialect.consul.agent;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Probe;
+import io.mooring.catalogue.ServiceName;
+import io.mooring.dialect.RegistryAccess.CatalogReading;
 import io.mooring.dialect.consul.agent.ConsulDetails.CheckLabel;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -37,6 +39,16 @@ record CheckEntry(String id, CheckLabel label, State state, String output, Strin
     return check.id().equals(NodeRecord.MAINTENANCE_CHECK_ID)
         ? MAINTENANCE_TYPE
         : ExternalProbe.typeOf(label.definition());
+  }
+
+  /** Returns this check as the caller may see it, given the service or nodes that it belongs to. */
+  CheckEntry visibleTo(CatalogReading reading, ServiceName owner) {
+    if (label.definition().isEmpty() || reading.maySeeCredentials(owner)) {
+      return this;
+    }
+    JsonObject definition = ExternalProbe.masked(label.definition());
+    return new CheckEntry(
+        id, new CheckLabel(label.name(), label.notes(), definition), state, output, type);
   }
 
   boolean isMaintenance() {

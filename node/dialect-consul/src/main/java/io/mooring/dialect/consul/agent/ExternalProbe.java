@@ -1,5 +1,6 @@
 package io.mooring.dialect.consul.agent;
 
+import io.mooring.api.registry.CheckCredentials;
 import io.mooring.registry.json.Fields;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -7,6 +8,7 @@ import java.math.BigDecimal;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
+import java.util.stream.Stream;
 
 /**
  * The {@code Definition} of a check in {@code catalog/register}. As in Consul, servers never run
@@ -44,6 +46,24 @@ final class ExternalProbe {
       headers.put(name, new JsonArray(sentHeaders.texts(name)));
     }
     return headers.isEmpty() ? json : json.put("Header", headers);
+  }
+
+  /** Returns a copy of a normalized definition with its {@link CheckCredentials} masked. */
+  static JsonObject masked(JsonObject definition) {
+    JsonObject copy = definition.copy();
+    if (copy.getValue("HTTP") instanceof String url) {
+      copy.put("HTTP", CheckCredentials.maskUrl(url));
+    }
+    if (copy.getValue("Body") instanceof String body) {
+      copy.put("Body", CheckCredentials.maskAll(body));
+    }
+    if (copy.getValue("Header") instanceof JsonObject headers) {
+      for (String name : List.copyOf(headers.fieldNames())) {
+        Stream<String> values = headers.getJsonArray(name).stream().map(String::valueOf);
+        headers.put(name, new JsonArray(values.map(CheckCredentials::maskAll).toList()));
+      }
+    }
+    return copy;
   }
 
   /**

@@ -5,6 +5,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Namespace;
+import io.mooring.catalogue.ServiceName;
 import io.mooring.dialect.RegistryAccess.CatalogReading;
 import io.mooring.dialect.RegistryAccess.NamedInstance;
 import io.mooring.dialect.consul.agent.AgentTable.NodeKey;
@@ -63,7 +65,7 @@ public record NodeEntry(
     String address = call.exchange().callerAddress();
     return stored == null || !reading.filter().matches(stored)
         ? implicit(call.node(), address, datacenter, 1)
-        : of(stored, NodeRecord.of(stored).isInCatalog() ? "" : address, datacenter);
+        : of(stored, NodeRecord.of(stored).isInCatalog() ? "" : address, reading, datacenter);
   }
 
   /**
@@ -86,7 +88,7 @@ public record NodeEntry(
     }
     boolean usesRecordAddress =
         NodeRecord.of(stored).isInCatalog() && NodeEffects.usesNodeAddress(instance.checks());
-    return of(stored, usesRecordAddress ? "" : instanceNode.address(), datacenter);
+    return of(stored, usesRecordAddress ? "" : instanceNode.address(), reading, datacenter);
   }
 
   /**
@@ -94,7 +96,9 @@ public record NodeEntry(
    *
    * @param addressOverride overrides the record's address unless empty
    */
-  public static NodeEntry of(Instance stored, String addressOverride, String datacenter) {
+  public static NodeEntry of(
+      Instance stored, String addressOverride, CatalogReading reading, String datacenter) {
+    ServiceName nodes = ServiceName.nodesOf(Namespace.ofKey(new String(stored.key(), UTF_8)));
     NodeRecord record = NodeRecord.of(stored);
     String name = NodeRecord.nameOf(stored);
     String address = addressOverride.isEmpty() ? record.address() : addressOverride;
@@ -105,7 +109,9 @@ public record NodeEntry(
         datacenter,
         record.isInCatalog() ? record.taggedAddresses() : addressesOfAgent(address),
         stored.metadata(),
-        stored.checks().stream().map(it -> CheckEntry.of(it, record.labelOf(it.id()))).toList(),
+        stored.checks().stream()
+            .map(it -> CheckEntry.of(it, record.labelOf(it.id())).visibleTo(reading, nodes))
+            .toList(),
         record.hasAgent(),
         stored.modRevision());
   }

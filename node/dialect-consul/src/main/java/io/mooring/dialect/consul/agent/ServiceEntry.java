@@ -172,7 +172,9 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     }
     for (HealthCheck check : instance.checks()) {
       if (!NodeEffects.isMirror(check)) {
-        checks.add(checkOf(check, details.labelOf(check.id()), service));
+        checks.add(
+            checkOf(check, details.labelOf(check.id()), service)
+                .visibleTo(reading, named.service()));
       }
     }
     if (instance.checks().isEmpty() && !isUpOrDrained(instance)) {

@@ -85,8 +85,22 @@ public final class CatalogRoutes {
     }
   }
 
-  /** The cache key of a response part. */
-  private record PartKey(String selector, String service) {}
+  /**
+   * The cache key of a response part. A service's owners and its callers have separate entries, so
+   * that they do not evict each other's.
+   *
+   * @param unmasked the services and nodes whose checks appear with their credentials
+   */
+  private record PartKey(String selector, String service, List<ServiceName> unmasked) {
+
+    static PartKey of(
+        String selector, String name, List<Service> services, CatalogReading reading) {
+      ServiceName nodes = ServiceName.nodesOf(services.get(0).fullName().namespace());
+      Stream<ServiceName> all =
+          Stream.concat(Stream.of(nodes), services.stream().map(Service::fullName));
+      return new PartKey(selector, name, all.filter(reading::maySeeCredentials).toList());
+    }
+  }
 
   /**
    * The version of a cached part. It covers the instances' nodes too, because the part includes
@@ -163,7 +177,7 @@ public final class CatalogRoutes {
     String name = RegistryAccess.escapeSegment(call.requiredPathSuffix("service name"));
     EntryRenderer renderer = applySelection(call, routeRenderer);
     Namespace namespace = call.namespace();
-    PartKey key = new PartKey(call.selector(), name);
+    String selector = call.selector();
     call.exchange()
         .setWatchedServices(
             new HttpTraffic.Interest(
@@ -193,6 +207,7 @@ public final class CatalogRoutes {
                   services.stream().mapToLong(Service::revision).max().orElseThrow(),
                   caches.names.lastRemovalRevision(reading.view(), namespace, name));
           long index = Math.max(instancesRevision, revisionedReading.revisions.ofNodes(services));
+          PartKey key = PartKey.of(selector, name, services, reading);
           Supplier<byte[]> encode = () -> encode(entries(reading, services, call), renderer);
           return caches
               .parts
@@ -298,7 +313,7 @@ public final class CatalogRoutes {
           Map<String, Supplier<NodeEntry>> byName = new TreeMap<>();
           for (Instance stored : NodeRecord.allOf(reading.view(), call.namespace())) {
             if (reading.filter().matches(stored)) {
-              byName.put(NodeRecord.nameOf(stored), () -> entryOf(stored, call));
+              byName.put(NodeRecord.nameOf(stored), () -> entryOf(stored, reading, call));
             }
           }
           for (NodeName node : index.nodesIn(namespace)) {
@@ -321,11 +336,12 @@ public final class CatalogRoutes {
     Iterable<Instance> all = NodeRecord.allOf(reading.view(), call.namespace());
     return StreamSupport.stream(all.spliterator(), false)
         .filter(reading.filter()::matches)
-        .map(stored -> entryOf(stored, call));
+        .map(stored -> entryOf(stored, reading, call));
   }
 
-  private static NodeEntry entryOf(Instance storedNode, ConsulRequest call) {
-    return NodeEntry.of(storedNode, "", call.settings().datacenter());
+  private static NodeEntry entryOf(
+      Instance storedNode, CatalogReading reading, ConsulRequest call) {
+    return NodeEntry.of(storedNode, "", reading, call.settings().datacenter());
   }
 
   private static NodeEntry nodeOf(NamedInstance named, CatalogReading reading, ConsulRequest call) {
@@ -389,7 +405,7 @@ public final class CatalogRoutes {
     Instance stored =
         NodeRecord.find(reading.view(), new NodeKey(call.namespace(), call.pathSuffix()));
     if (stored != null && reading.filter().matches(stored)) {
-      return entryOf(stored, call);
+      return entryOf(stored, reading, call);
     }
     if (!onNode.isEmpty()) {
       return nodeOf(onNode.get(0).named(), reading, call);
@@ -421,7 +437,9 @@ public final class CatalogRoutes {
       Supplier<byte[]> encode = () -> encoder.encode(reading, services);
       parts.add(
           caches.parts.get(
-              new PartKey(selector, name), revisionedReading.versionOf(services), encode));
+              PartKey.of(selector, name, services, reading),
+              revisionedReading.versionOf(services),
+              encode));
     }
     return parts;
   }
