@@ -37,7 +37,6 @@ import io.mooring.net.http.ClientServer;
 import io.mooring.net.http.OptionalTls;
 import io.mooring.registry.api.DepartureSync;
 import io.mooring.registry.dns.DnsServer;
-import io.mooring.registry.dns.LabelFile;
 import io.mooring.service.call.CredentialCache;
 import io.mooring.service.call.PasswordSync;
 import io.vertx.core.Future;
@@ -428,24 +427,13 @@ final class MemberStartup {
   }
 
   private DnsServer startDns(Catalogue catalogue) {
-    DataDirectory directory = opened.storage.directory();
-    LabelFile labels =
-        new LabelFile(
-            directory.dnsLabels(), directory::replace, opened.host.threadPrefix() + "dns-labels");
-    DnsServer server;
-    try {
-      server =
-          DnsServer.start(
-              config.dns(),
-              catalogue,
-              () -> core.apply().view().auth().enabled(),
-              labels,
-              opened.ledger,
-              opened.host.threadPrefix() + "dns");
-    } catch (RuntimeException | LinkageError e) {
-      labels.close(); // otherwise the DNS server closes it
-      throw e;
-    }
+    DnsServer server =
+        DnsServer.start(
+            config.dns(),
+            catalogue,
+            () -> core.apply().view().auth().enabled(),
+            opened.ledger,
+            opened.host.threadPrefix() + "dns");
     components.add("closing the DNS server", server::close);
     DnsMetrics.register(opened.metrics, server.meter());
     return server;

@@ -343,9 +343,6 @@ public final class Limits {
   /** Maximum instances of a service considered for one response. Larger services are sampled. */
   public static final int DNS_INSTANCES = 10_000;
 
-  /** Maximum services without instances that keep their labels. */
-  public static final int DNS_ABSENT_SERVICES = 10_000;
-
   /** Maximum failed logins written to the audit log per minute. The rest are only counted. */
   public static final int AUDIT_FAILED_LOGINS = 60;
 

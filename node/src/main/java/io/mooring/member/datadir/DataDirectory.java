@@ -203,11 +203,6 @@ public final class DataDirectory implements AutoCloseable {
     return DataFile.DEPARTURES.in(root);
   }
 
-  /** Returns the file in which the DNS server stores label ownership. */
-  public Path dnsLabels() {
-    return DataFile.DNS_LABELS.in(root);
-  }
-
   /**
    * Reads the directory IDs. A directory that is new or from an older release has no ID, and is
    * assigned one. If the new ID cannot be saved, for example on a full disk, the member runs

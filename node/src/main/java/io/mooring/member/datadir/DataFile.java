@@ -86,9 +86,6 @@ public enum DataFile {
   /** A corrupt or diverged store while it is being set aside. */
   KEEPING("member/keeping.tmp"),
 
-  /** The service that owns each DNS label. Exists only if listen-dns is set. */
-  DNS_LABELS("member/dns-labels"),
-
   /** The instances that left in the hour before the last clean shutdown, if there were any. */
   DEPARTURES("member/departures"),
 

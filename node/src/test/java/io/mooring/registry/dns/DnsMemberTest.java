@@ -23,6 +23,7 @@ import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -76,22 +77,26 @@ class DnsMemberTest {
   }
 
   @Test
-  void aLabelKeepsItsOwnerOverARestartUntilAFlagNamesAnother(@TempDir Path data) {
+  void aLabelResolvesTheSameAfterARestartUnlessAFlagReservesIt(@TempDir Path data) {
     try (MooringMember member = start(data)) {
-      ask(member, "other", Type.A); // from now on DNS sees each change, however short-lived
       api(member).put("/services/api/a", "{'Addr':'10.0.0.1:1'}", 0);
       api(member).put("/services/API/a", "{'Addr':'10.0.0.2:1'}", 0);
-      api(member).delete("/services/api/a");
-      api(member).get("services");
+      assertThat(addressesOfApi(member)).containsExactly("10.0.0.1");
     }
     try (MooringMember member = start(data)) {
-      assertThat(ask(member, "api", Type.A).getRcode()).isEqualTo(Rcode.NXDOMAIN);
+      assertThat(addressesOfApi(member)).containsExactly("10.0.0.1");
     }
     try (MooringMember member = start(data, "--dns-label-owners=API")) {
-      assertThat(ask(member, "api", Type.A).getSection(Section.ANSWER))
-          .map(Record::rdataToString)
-          .containsExactly("10.0.0.2");
+      assertThat(addressesOfApi(member)).containsExactly("10.0.0.2");
+      api(member).delete("/services/API/a");
+      assertThat(addressesOfApi(member)).isEmpty();
     }
+  }
+
+  private static List<String> addressesOfApi(MooringMember member) {
+    return ask(member, "api", Type.A).getSection(Section.ANSWER).stream()
+        .map(Record::rdataToString)
+        .toList();
   }
 
   @Test

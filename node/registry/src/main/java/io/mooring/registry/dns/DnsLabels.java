@@ -67,18 +67,6 @@ final class DnsLabels {
     return namespace.isDefault() ? label : label + "." + namespace.name();
   }
 
-  /** Returns whether {@link #of} would return the name unchanged, much faster than calling it. */
-  static boolean isAlreadyLabel(String name) {
-    int last = name.length() - 1;
-    for (int i = 0; i <= last; i++) {
-      char c = name.charAt(i);
-      if (!((c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || (c == '-' && i > 0 && i < last))) {
-        return false;
-      }
-    }
-    return last >= 0 && last < MAX_LENGTH;
-  }
-
   private static String sanitize(String name) {
     String replaced = OTHER_CHARACTER.matcher(name).replaceAll("-");
     return OUTER_HYPHENS.matcher(replaced).replaceAll("").toLowerCase(Locale.ROOT);

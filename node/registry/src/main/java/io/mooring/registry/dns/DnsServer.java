@@ -68,12 +68,11 @@ public final class DnsServer implements AutoCloseable {
    */
   private static final int MAX_EPHEMERAL_PORT_ATTEMPTS = 20;
 
-  /** Maximum delay before a new service claims its labels if no queries arrive. */
+  /** Maximum delay before a label collision is reported if no queries arrive. */
   private static final long UPDATE_INTERVAL_MS = 500;
 
   private final DnsMeter meter = new DnsMeter();
   private final SplittableRandom random = new SplittableRandom(new SecureRandom().nextLong());
-  private final LabelFile labels;
   private final ServiceIndex index;
   private final Zone zone;
   private final EventLoopGroup loop;
@@ -84,12 +83,10 @@ public final class DnsServer implements AutoCloseable {
       DnsSettings settings,
       CatalogueReader catalogue,
       BooleanSupplier authEnabled,
-      LabelFile labels,
       MemoryLedger ledger,
       String threadName) {
     this.address = Check.present(settings.listen(), "missing DNS listen address");
-    this.labels = labels;
-    LabelOwners owners = new LabelOwners(labels, settings.labelOwners(), meter);
+    LabelOwners owners = new LabelOwners(settings.labelOwners(), meter);
     BoundedCache subsets = new BoundedCache(ledger.account(MemoryUse.DNS_CACHE));
     this.index = new ServiceIndex(catalogue, authEnabled, settings, random, owners, subsets);
     this.zone = new Zone(settings, address.getAddress(), index, random);
@@ -108,17 +105,15 @@ public final class DnsServer implements AutoCloseable {
    *
    * @param settings must include a listen address
    * @param authEnabled whether authentication is enabled; called for each query
-   * @param labels closed together with the server
    * @throws StartupException if the server cannot listen; nothing is left open
    */
   public static DnsServer start(
       DnsSettings settings,
       CatalogueReader catalogue,
       BooleanSupplier authEnabled,
-      LabelFile labels,
       MemoryLedger ledger,
       String threadName) {
-    DnsServer server = new DnsServer(settings, catalogue, authEnabled, labels, ledger, threadName);
+    DnsServer server = new DnsServer(settings, catalogue, authEnabled, ledger, threadName);
     try {
       server.listen(settings, ledger.account(MemoryUse.DNS_CONNECTIONS), threadName);
     } catch (RuntimeException e) {
@@ -246,7 +241,5 @@ public final class DnsServer implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
-    index.update(); // safe here, because the server's thread has exited
-    labels.close();
   }
 }

@@ -1,18 +1,14 @@
 package io.mooring.registry.dns;
 
-import io.mooring.base.Limits;
+import io.mooring.base.Check;
 import io.mooring.base.StartupException;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
-import io.mooring.registry.dns.LabelFile.Claim;
+import java.util.Comparator;
 import java.util.HashMap;
-import java.util.HashSet;
-import java.util.Iterator;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
-import java.util.UUID;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,58 +17,68 @@ import org.slf4j.LoggerFactory;
  * Decides which service owns a DNS label, because several service names can map to the same one.
  * Confined to the DNS thread.
  *
- * <p>A service claims its labels when it first appears, and keeps them even while it has no
- * instances. Members see services appear in the same order, so they agree without coordinating.
- *
- * <pre>
- *   claim         on                                      yields to      resolves
- *   firm          a label that equals the name, has its   nothing        always
- *                 checksum, or has been resolved before
- *   provisional   any other label                         a firm claim   while uncontested
- * </pre>
+ * <p>The owner depends only on the flags and on which services have instances now. It must not
+ * depend on the order in which they appeared, or on earlier queries, because a member that has
+ * restarted or installed a Raft snapshot knows neither. A label belongs to its configured owner,
+ * even while that has no instances, and otherwise to the service with the strongest {@link Claim}.
+ * If that is a tie, it belongs to none: any choice could send traffic to the wrong service.
  */
 final class LabelOwners {
 
   private static final Logger LOG = LoggerFactory.getLogger(LabelOwners.class);
 
-  private final LabelFile claims;
+  /** How a label relates to a service's name, strongest first. */
+  private enum Claim {
+    /** The checksum label, which is the fallback of a service that loses its other labels. */
+    CHECKSUM,
+    /** The name itself. */
+    EXACT,
+    /** The name with some characters replaced or removed. */
+    DERIVED
+  }
+
+  private record Candidate(Claim claim, ServiceName service) {
+
+    /** A label includes its namespace, so the name is enough to tell its candidates apart. */
+    static final Comparator<Candidate> STRONGEST_FIRST =
+        Comparator.comparing(Candidate::claim).thenComparing(it -> it.service.name());
+
+    static Candidate of(ServiceName service, String label) {
+      if (label.equals(checksumLabelOf(service))) {
+        return new Candidate(Claim.CHECKSUM, service);
+      }
+      boolean exact = label.equals(DnsLabels.qualify(service.namespace(), service.name()));
+      return new Candidate(exact ? Claim.EXACT : Claim.DERIVED, service);
+    }
+  }
+
   private final DnsMeter meter;
-  private final Set<UUID> configured = new HashSet<>();
+  private final Map<String, ServiceName> configured = new HashMap<>();
 
-  /** The services that have instances. */
-  private final Map<UUID, ServiceName> present = new HashMap<>();
-
-  /** The services that have a claim but no instances, longest absent first. */
-  private final Set<UUID> absent = new LinkedHashSet<>();
-
-  /** For each label, the number of present services that map to it. */
-  private final Map<String, Integer> candidateCounts = new HashMap<>();
+  /** For each label, the services that have instances and map to it. */
+  private final Map<String, TreeSet<Candidate>> candidates = new HashMap<>();
 
   private int collisions;
 
   /**
-   * Resumes from the saved claims.
+   * Starts without any services.
    *
-   * @param owners services that own their regular labels regardless of the saved claims; outside
-   *     the default namespace, given as {@code /namespaces/NAMESPACE/NAME}
+   * @param owners services that always own their regular labels; outside the default namespace,
+   *     given as {@code /namespaces/NAMESPACE/NAME}
    * @throws StartupException if two of the owners map to the same label
    */
-  LabelOwners(LabelFile claims, List<String> owners, DnsMeter meter) {
-    this.claims = claims;
+  LabelOwners(List<String> owners, DnsMeter meter) {
     this.meter = meter;
-    Set<String> labels = new HashSet<>();
     for (String text : owners) {
       ServiceName name = parseOwner(text);
       String label = DnsLabels.allOf(name).get(0);
-      if (configured.add(idOf(name)) && !labels.add(label)) {
+      ServiceName other = configured.put(label, name);
+      if (other != null && !other.equals(name)) {
         throw new StartupException("dns-label-owners: two services map to the same label " + label);
       }
-      Claim claim = new Claim(idOf(name), true);
-      claims.put(label, claim);
-      claims.put(
-          DnsLabels.qualify(name.namespace(), DnsLabels.withUnderscores(name.name())), claim);
+      configured.put(
+          DnsLabels.qualify(name.namespace(), DnsLabels.withUnderscores(name.name())), name);
     }
-    absent.addAll(claims.owners());
   }
 
   private static ServiceName parseOwner(String text) {
@@ -81,82 +87,53 @@ final class LabelOwners {
         namespace, namespace.isDefault() ? text : text.substring(namespace.root().length() + 1));
   }
 
-  /**
-   * Returns a fixed-size ID, because names may be long. Unlike with a CRC, it is infeasible to
-   * craft a name that matches an existing name's hash.
-   */
-  private static UUID idOf(ServiceName name) {
-    return UUID.nameUUIDFromBytes(name.key());
+  private static String checksumLabelOf(ServiceName service) {
+    return DnsLabels.qualify(service.namespace(), DnsLabels.withChecksum(service.name()));
   }
 
-  /** Records that a service has gained its first instance, and claims its labels. */
+  /** Records that a service has gained its first instance. */
   void onServiceAdded(ServiceName name) {
-    UUID id = idOf(name);
-    present.put(id, name);
-    absent.remove(id);
-    String checksummed = DnsLabels.qualify(name.namespace(), DnsLabels.withChecksum(name.name()));
     for (String label : DnsLabels.allOf(name)) {
-      boolean firm =
-          label.equals(DnsLabels.qualify(name.namespace(), name.name()))
-              || label.equals(checksummed);
-      Claim earlier = claims.get(label);
-      if (earlier == null || (firm && !earlier.firm())) {
-        claims.put(label, new Claim(id, firm));
-      }
-      adjustCandidateCount(label, 1);
-      if (earlier != null && !earlier.owner().equals(id)) {
+      TreeSet<Candidate> all =
+          candidates.computeIfAbsent(label, _ -> new TreeSet<>(Candidate.STRONGEST_FIRST));
+      all.add(Candidate.of(name, label));
+      if (all.size() == 2) {
+        meter.collisions = ++collisions;
         // Log labels rather than names, which could be used to forge log lines.
         LOG.warn(
-            "multiple service names map to DNS label {}; the newest is also available as {}. Use"
+            "multiple service names map to DNS label {}; they are also available as {} and {}. Use"
                 + " --dns-label-owners to choose which one gets the label",
             label,
-            checksummed);
+            checksumLabelOf(all.first().service),
+            checksumLabelOf(all.last().service));
       }
     }
   }
 
   /** Records that a service has lost its last instance. */
   void onServiceRemoved(ServiceName name) {
-    UUID id = idOf(name);
-    present.remove(id);
-    absent.add(id);
-    DnsLabels.allOf(name).forEach(label -> adjustCandidateCount(label, -1));
-  }
-
-  private void adjustCandidateCount(String label, int change) {
-    int before = candidateCounts.getOrDefault(label, 0);
-    int after = before + change;
-    candidateCounts.compute(label, (same, old) -> after == 0 ? null : after);
-    collisions += (after > 1 ? 1 : 0) - (before > 1 ? 1 : 0);
-    meter.collisions = collisions;
+    for (String label : DnsLabels.allOf(name)) {
+      TreeSet<Candidate> all = Check.present(candidates.get(label), "the service was never added");
+      all.remove(Candidate.of(name, label));
+      if (all.isEmpty()) {
+        candidates.remove(label);
+      } else if (all.size() == 1) {
+        meter.collisions = --collisions;
+      }
+    }
   }
 
   /**
-   * Returns the service that owns the label, and makes its claim firm. Returns null if the label
-   * has no present owner, or if its provisional claim is contested.
+   * Returns the label's owner, or null if it has none. A configured owner may have no instances.
    */
   @Nullable ServiceName resolve(String label) {
-    Claim claim = claims.get(label);
-    ServiceName name = claim == null ? null : present.get(claim.owner());
-    if (claim != null && name != null && !claim.firm()) {
-      if (candidateCounts.getOrDefault(label, 0) > 1) {
-        return null;
-      }
-      claims.put(label, new Claim(claim.owner(), true));
+    ServiceName chosen = configured.get(label);
+    TreeSet<Candidate> all = candidates.get(label);
+    if (chosen != null || all == null) {
+      return chosen;
     }
-    return name;
-  }
-
-  /** If too many services are absent, releases the labels of those absent the longest. */
-  void trim() {
-    Set<UUID> forgotten = new HashSet<>();
-    for (Iterator<UUID> oldest = absent.iterator(); absent.size() > Limits.DNS_ABSENT_SERVICES; ) {
-      forgotten.add(oldest.next());
-      oldest.remove();
-    }
-    forgotten.removeAll(configured);
-    if (!forgotten.isEmpty()) {
-      claims.removeAllOf(forgotten);
-    }
+    Candidate strongest = all.first();
+    Candidate next = all.size() == 1 ? null : all.higher(strongest);
+    return next != null && next.claim == strongest.claim ? null : strongest.service;
   }
 }

@@ -9,11 +9,8 @@ import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.config.DnsSettings;
-import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.HashMap;
 import java.util.HashSet;
-import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -81,7 +78,7 @@ final class ServiceIndex {
     }
     catchUp(view);
     ServiceName name = owners.resolve(label);
-    return name == null ? null : view.service(name);
+    return name != null && presentServices.contains(name) ? view.service(name) : null;
   }
 
   /** Returns the first of the service's labels that resolves to it. */
@@ -125,12 +122,11 @@ final class ServiceIndex {
     return hidden;
   }
 
-  /** Lets new services claim their labels even when no queries arrive. */
+  /** Reports collisions and frees the records of absent services even when no queries arrive. */
   void update() {
     CatalogueView view = view();
     if (view.loaded()) {
       catchUp(view);
-      owners.trim();
     }
   }
 
@@ -142,14 +138,14 @@ final class ServiceIndex {
     if (cursor.isCaughtUp(view)) {
       return;
     }
-    Set<ServiceName> changed = new LinkedHashSet<>();
+    Set<ServiceName> changed = new HashSet<>();
     cursor.deliver(
         view,
         new CatalogueCursor.ChangeConsumer() {
           @Override
           public void reset(CatalogueView fullView) {
             changed.addAll(presentServices);
-            changed.addAll(servedNames(fullView));
+            fullView.allServices().forEach(service -> changed.add(service.fullName()));
           }
 
           @Override
@@ -159,36 +155,16 @@ final class ServiceIndex {
             }
           }
         });
-    changed.stream().filter(presentServices::add).forEach(owners::onServiceAdded);
     for (ServiceName name : changed) {
       Service service = view.service(name);
-      if (service == null || !served.includesAnyInstanceOf(service)) {
-        presentServices.remove(name);
+      if (service != null && served.includesAnyInstanceOf(service)) {
+        if (presentServices.add(name)) {
+          owners.onServiceAdded(name);
+        }
+      } else if (presentServices.remove(name)) {
         recordsByName.remove(name);
         owners.onServiceRemoved(name);
       }
     }
-  }
-
-  /**
-   * Returns the exposed services in the order in which they probably appeared, since the actual
-   * order is unknown. A name that equals another service's checksum label sorts after that service,
-   * and therefore yields the label.
-   */
-  private List<ServiceName> servedNames(CatalogueView view) {
-    Map<ServiceName, Long> oldestRevisions = new HashMap<>();
-    for (var services = view.services().cursor(); services.next(); ) {
-      for (var instances = services.value().instances().cursor(); instances.next(); ) {
-        if (served.includes(instances.value())) {
-          oldestRevisions.merge(
-              services.value().fullName(), instances.value().modRevision(), Math::min);
-        }
-      }
-    }
-    List<ServiceName> all = new ArrayList<>(oldestRevisions.keySet());
-    all.sort(
-        Comparator.comparing((ServiceName it) -> DnsLabels.isAlreadyLabel(it.name()))
-            .thenComparing(oldestRevisions::get));
-    return all;
   }
 }

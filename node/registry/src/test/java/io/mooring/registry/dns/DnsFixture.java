@@ -15,7 +15,6 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
-import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
@@ -49,7 +48,7 @@ final class DnsFixture implements CatalogueReader {
     this.settings = settings;
     this.index = new CatalogueIndex(Source.DEFAULTS, catalogueBytes);
     SplittableRandom random = new SplittableRandom(1);
-    LabelOwners owners = new LabelOwners(unsavedLabels(), settings.labelOwners(), meter);
+    LabelOwners owners = new LabelOwners(settings.labelOwners(), meter);
     ServiceIndex services =
         new ServiceIndex(this, () -> usersEnabled, settings, random, owners, subsets);
     this.zone = new Zone(settings, settings.listen().getAddress(), services, random);
@@ -67,10 +66,6 @@ final class DnsFixture implements CatalogueReader {
         Integer.MAX_VALUE,
         List.of(),
         "dc1");
-  }
-
-  static LabelFile unsavedLabels() {
-    return new LabelFile(Path.of("no-such-file"), (file, content) -> {}, "test-labels");
   }
 
   @Override

@@ -21,7 +21,6 @@ class DnsLabelsTest {
   })
   void mapsANameToALabel(String name, String label) {
     assertThat(DnsLabels.of(name)).isEqualTo(label);
-    assertThat(DnsLabels.isAlreadyLabel(name)).isEqualTo(name.equals(label));
   }
 
   @Test
@@ -32,8 +31,7 @@ class DnsLabelsTest {
 
   @Test
   void aLongNameLeavesRoomForAnUnderscore() {
-    assertThat(DnsLabels.isAlreadyLabel("a".repeat(62))).isTrue();
-    assertThat(DnsLabels.isAlreadyLabel("a".repeat(63))).isFalse();
+    assertThat(DnsLabels.of("a".repeat(62))).isEqualTo("a".repeat(62));
     assertThat(DnsLabels.of("a".repeat(63))).matches("a{53}-[0-9a-f]{8}");
     assertThat(DnsLabels.of("a".repeat(63))).isNotEqualTo(DnsLabels.of("a".repeat(64)));
   }

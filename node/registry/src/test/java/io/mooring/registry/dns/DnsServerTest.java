@@ -46,12 +46,7 @@ class DnsServerTest {
 
   private DnsServer start(int port, int rateLimit) {
     return DnsServer.start(
-        DnsFixture.settings(port, rateLimit, "mooring"),
-        dns,
-        () -> false,
-        DnsFixture.unsavedLabels(),
-        ledger,
-        "dns-test");
+        DnsFixture.settings(port, rateLimit, "mooring"), dns, () -> false, ledger, "dns-test");
   }
 
   private static Map<String, Long> dropped(DnsServer server) {

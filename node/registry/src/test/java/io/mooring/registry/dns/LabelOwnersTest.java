@@ -3,19 +3,14 @@ package io.mooring.registry.dns;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.mooring.base.Limits;
 import io.mooring.catalogue.ServiceName;
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardOpenOption;
+import java.util.HashSet;
 import java.util.List;
-import java.util.stream.Stream;
+import java.util.Set;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.xbill.DNS.Type;
 
-/** A name never answers with the address of another service. */
+/** Which service a label resolves to when several names map to it. */
 class LabelOwnersTest {
 
   private final DnsFixture dns = new DnsFixture();
@@ -33,90 +28,62 @@ class LabelOwnersTest {
   }
 
   @Test
-  void aLabelWaitsForItsServiceThoughNobodyHasAskedForIt() {
-    register("other", 9);
-    assertThat(addresses("other")).hasSize(1);
-    register("api", 1);
-    leave("api");
-    register("订单-api", 2);
-    assertThat(addresses("api")).isEmpty();
-    assertThat(addresses(DnsLabels.withChecksum("订单-api"))).containsExactly("10.0.0.2");
-    register("api", 3);
-    assertThat(addresses("api")).containsExactly("10.0.0.3");
-  }
-
-  @Test
-  void aLabelThatHasBeenAnsweredStaysWithItsService() {
+  void theOwnerDependsOnlyOnTheServicesThatExistNow() {
     register("user.rpc", 1);
     assertThat(addresses("user-rpc")).containsExactly("10.0.0.1");
-    assertThat(dns.meter.collisions()).isZero();
     register("User_RPC", 2);
-    register("user-rpc", 3);
-    assertThat(addresses("user-rpc")).containsExactly("10.0.0.1");
-    assertThat(dns.meter.collisions()).isOne();
-    assertThat(dns.zone.nameOf(ServiceName.of("user.rpc"))).hasValue("user-rpc.service.mooring");
-    String second = DnsLabels.withChecksum("user-rpc");
-    assertThat(dns.zone.nameOf(ServiceName.of("user-rpc"))).hasValue(second + ".service.mooring");
-    assertThat(addresses(second)).containsExactly("10.0.0.3");
-    leave("user.rpc");
-    leave("User_RPC");
-    assertThat(addresses("user-rpc")).isEmpty();
-    assertThat(dns.meter.collisions()).isZero();
-  }
-
-  @Test
-  void beforeItsFirstAnswerALabelGoesToTheServiceOfThatNameOrToNone() {
-    register("user.rpc", 1);
-    register("User_RPC", 2);
-    assertThat(addresses("user-rpc")).isEmpty();
-    leave("user.rpc");
-    assertThat(addresses("user-rpc")).as("another member may have answered it").isEmpty();
+    assertThat(addresses("user-rpc")).as("a tie").isEmpty();
     register("user-rpc", 3);
     assertThat(addresses("user-rpc")).containsExactly("10.0.0.3");
+    leave("user-rpc");
+    leave("user.rpc");
+    assertThat(addresses("user-rpc")).containsExactly("10.0.0.2");
   }
 
   @Test
-  void aLabelWithAChecksumIsNotTakenByAServiceOfThatName() {
+  void aMemberThatJustStartedAgreesWithOneThatSawEveryChange() {
+    List<String> names = List.of("a.b", "A_B", "a_b", "a-b", DnsLabels.withChecksum("a.b"));
+    List<String> labels =
+        names.stream().flatMap(name -> DnsLabels.allOf(ServiceName.of(name)).stream()).toList();
+    Set<Integer> present = new HashSet<>();
+    // A Gray code visits every set of services, and changes one service at a time.
+    for (int step = 1; step < 1 << names.size(); step++) {
+      int changed = Integer.numberOfTrailingZeros(step);
+      if (present.add(changed)) {
+        register(names.get(changed), changed);
+      } else {
+        present.remove(changed);
+        leave(names.get(changed));
+      }
+      DnsFixture started = new DnsFixture();
+      present.forEach(i -> started.register(names.get(i), "a", 1, "grpc://10.0.0." + i + ":1"));
+      for (String label : labels) {
+        assertThat(addresses(label))
+            .as("%s with %s", label, present)
+            .isEqualTo(started.answers(label + ".service.mooring.", Type.A));
+      }
+      assertThat(dns.meter.collisions()).isEqualTo(started.meter.collisions());
+    }
+  }
+
+  @Test
+  void aServiceThatLosesItsLabelKeepsItsChecksumLabel() {
     register("user.rpc", 1);
-    register("user-rpc-6b258a4a", 2);
+    register("user-rpc", 2);
+    assertThat(dns.zone.nameOf(ServiceName.of("user-rpc"))).hasValue("user-rpc.service.mooring");
+    assertThat(dns.zone.nameOf(ServiceName.of("user.rpc")))
+        .hasValue("user-rpc-6b258a4a.service.mooring");
+    assertThat(dns.meter.collisions()).isOne();
+    register("user-rpc-6b258a4a", 3);
     assertThat(addresses("user-rpc-6b258a4a")).containsExactly("10.0.0.1");
     leave("user.rpc");
-    assertThat(addresses("user-rpc-6b258a4a")).isEmpty();
-  }
-
-  @Test
-  void theServicesThatLeftFirstLoseTheirLabels() {
-    LabelOwners owners = new LabelOwners(DnsFixture.unsavedLabels(), List.of("s0"), dns.meter);
-    for (int i = 0; i < Limits.DNS_ABSENT_SERVICES + 2; i++) {
-      owners.onServiceAdded(ServiceName.of("s" + i));
-      owners.onServiceRemoved(ServiceName.of("s" + i));
-    }
-    owners.trim();
-    Stream.of("S0", "S1", "S2").map(ServiceName::of).forEach(owners::onServiceAdded);
-    assertThat(Stream.of("s0", "s1", "s2").map(owners::resolve))
-        .containsExactly(null, ServiceName.of("S1"), null);
-  }
-
-  @Test
-  void aDamagedLineOfTheFileCostsOnlyItsLabel(@TempDir Path directory) throws IOException {
-    Path file = directory.resolve("labels");
-    try (LabelFile labels = new LabelFile(file, Files::write, "test-labels")) {
-      new LabelOwners(labels, List.of(), dns.meter).onServiceAdded(ServiceName.of("api"));
-    }
-    Files.write(file, new byte[] {-1, ' ', 0}, StandardOpenOption.APPEND);
-    try (LabelFile labels = new LabelFile(file, Files::write, "test-labels")) {
-      LabelOwners owners = new LabelOwners(labels, List.of(), dns.meter);
-      owners.onServiceAdded(ServiceName.of("API"));
-      assertThat(owners.resolve("api")).isNull();
-      owners.onServiceAdded(ServiceName.of("api"));
-      assertThat(owners.resolve("api")).isEqualTo(ServiceName.of("api"));
-    }
+    assertThat(addresses("user-rpc")).containsExactly("10.0.0.2");
+    assertThat(dns.meter.collisions()).isZero();
   }
 
   @Test
   void twoConfiguredOwnersOfOneLabelAreRefused() {
-    assertThatThrownBy(
-            () -> new LabelOwners(DnsFixture.unsavedLabels(), List.of("a.b", "a_b"), dns.meter))
+    assertThatThrownBy(() -> new LabelOwners(List.of("a.b", "a_b"), dns.meter))
         .hasMessage("dns-label-owners: two services map to the same label a-b");
   }
 }

@@ -276,7 +276,7 @@ class ZoneTest {
     assertThat(dns.answers("_node_exporter._tcp.service.mooring.", SRV)).hasSize(1);
 
     dns.register("node_exporter", "b", 1, "http://10.0.0.2:9100");
-    assertThat(dns.answers("node_exporter.service.mooring.", A)).containsExactly("10.0.0.1");
+    assertThat(dns.answers("node_exporter.service.mooring.", A)).containsExactly("10.0.0.2");
     dns.register("user.rpc", "c", 1, "http://10.0.0.3:80");
     assertNegative(dns.ask("user_rpc.service.mooring.", A), NXDOMAIN);
   }

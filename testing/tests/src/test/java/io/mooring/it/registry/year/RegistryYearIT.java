@@ -34,10 +34,9 @@ class RegistryYearIT {
   private static final Duration PATIENCE =
       Duration.ofSeconds(System.getProperty("registry.expected") == null ? 60 : 8);
 
-  /** The kit's log, and the DNS labels of absent services. A year does not reach their bounds. */
+  /** The kit's log. A year does not reach its bound. */
   private static final List<String> BOUNDED_LATER =
-      List.of(
-          "io.mooring.testkit.internal.bridge.LogLine", "io.mooring.registry.dns.LabelFile$Claim");
+      List.of("io.mooring.testkit.internal.bridge.LogLine");
 
   private MooringCluster cluster;
   private Team team;
