@@ -397,11 +397,14 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   }
 
   private void update(List<Work> workItems) {
+    boolean hasDepartures = false;
     for (Work work : workItems) {
       if (work instanceof CopiedDepartures copied) {
-        departureLog().addAll(copied.departures().iterator());
+        index.addDepartures(copied.departures());
+        hasDepartures = true;
       } else if (work instanceof SavedDepartures saved) {
-        departureLog().restore(saved.log());
+        index.restoreDepartures(saved.log());
+        hasDepartures = true;
         departuresRestored = true;
       }
     }
@@ -418,7 +421,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     } else if (changed && index.isIncomplete()) {
       nextRefill.schedule(); // memory may be free again, or the omitted keys may be gone
     }
-    if ((changed || refilling) && !thread.isShutdown()) {
+    if ((changed || refilling || hasDepartures) && !thread.isShutdown()) {
       publish();
     }
     if (reloading || refilling) {

@@ -65,6 +65,9 @@ public final class CatalogueIndex {
    */
   private final List<Change> unloggedDepartures = new ArrayList<>();
 
+  /** Whether any logged departure, and not just a new one, may be that of a vanished service. */
+  private boolean reviewsWholeLog;
+
   /**
    * The services whose {@linkplain ConsulWeight default Consul weight} may have changed at {@link
    * #reweighRevision}. Their instances are updated when that revision is complete, because an
@@ -470,6 +473,39 @@ public final class CatalogueIndex {
     return departureLog;
   }
 
+  /** Adds another member's departures when the next view is published. */
+  void addDepartures(List<Change> copied) {
+    unloggedDepartures.addAll(copied);
+  }
+
+  /** Takes over the departures that were saved at the last shutdown. */
+  void restoreDepartures(DepartureLog saved) {
+    departureLog.restore(saved);
+    reviewsWholeLog = true;
+  }
+
+  /**
+   * Logs the new departures, and makes the vanished services agree with the log. Copied departures
+   * may be ahead of this member, and then count once it has applied or reloaded their revision.
+   */
+  private void logDepartures(long revision) {
+    if (unloggedDepartures.isEmpty() && !reviewsWholeLog) {
+      return;
+    }
+    departureLog.addAll(unloggedDepartures.iterator());
+    for (Change departure :
+        reviewsWholeLog ? departureLog.upTo(revision).reversed() : unloggedDepartures) {
+      TreeReader<Instance> instances = instancesOf(departure.service());
+      if (departure.revision() <= revision
+          && (instances == null || instances.size() == 0)
+          && !shares.incomplete().contains(departure.service().namespace())) {
+        vanished.recordLogged(departureLog.recordOf(departure));
+      }
+    }
+    unloggedDepartures.clear();
+    reviewsWholeLog = false;
+  }
+
   private long growthBytes(
       ServiceName service, @Nullable Instance before, @Nullable Instance after) {
     TreeReader<Instance> instances = instancesOf(service);
@@ -491,6 +527,7 @@ public final class CatalogueIndex {
    * fit, and the history is marked as incomplete up to that revision.
    */
   void beginReload(long revision) {
+    reviewsWholeLog = true;
     shares.beginRefill();
     overrides.beginReload();
     history.markIncompleteUpTo(revision);
@@ -500,6 +537,7 @@ public final class CatalogueIndex {
   /** Returns an immutable view of all puts and deletes so far. */
   public CatalogueView publish(long revision) {
     reweighBefore(Long.MAX_VALUE);
+    logDepartures(revision);
     TreeEditor<Service> services = published.services().edit();
     TreeEditor<Service> nodes = published.nodes().services().edit();
     TreeEditor<ServiceName> spellings = published.spellings().edit();
@@ -515,10 +553,6 @@ public final class CatalogueIndex {
       updateSpelling(spellings, editor.name(), service != null);
     }
     edited.clear();
-    if (!unloggedDepartures.isEmpty()) {
-      departureLog.addAll(unloggedDepartures.iterator());
-      unloggedDepartures.clear();
-    }
     published =
         new CatalogueView(
             true,

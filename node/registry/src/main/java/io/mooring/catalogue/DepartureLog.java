@@ -12,6 +12,7 @@ import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
@@ -111,6 +112,11 @@ public final class DepartureLog {
     }
     Collections.reverse(found);
     return found;
+  }
+
+  /** Returns the log's record of a departure, or the argument if it has been evicted. */
+  Change recordOf(Change departure) {
+    return Objects.requireNonNullElse(published.get(positionOf(departure)), departure);
   }
 
   /** Returns the open gap, or null if no departures are known to be missing. */

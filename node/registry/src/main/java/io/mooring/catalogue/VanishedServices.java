@@ -7,8 +7,9 @@ import java.util.Arrays;
 
 /**
  * For each service that has no instances left, remembers the change that removed its last instance.
- * When full, it evicts the oldest entry of the namespace that uses the most memory. Not
- * thread-safe.
+ * It learns of that change by observing it, or from the {@link DepartureLog}, which survives a
+ * restart and is the same on all members. When full, it evicts the oldest entry of the namespace
+ * that uses the most memory. Not thread-safe.
  */
 final class VanishedServices {
 
@@ -35,6 +36,21 @@ final class VanishedServices {
     while (byName.size() > Limits.CATALOGUE_VANISHED_SERVICES || bytes > maxBytes) {
       byte[] position = namespaces.oldestOfLargest();
       forget(Arrays.copyOfRange(position, Long.BYTES, position.length));
+    }
+  }
+
+  /**
+   * Records a logged departure from a service that has no instances now, unless a later one is
+   * known. A removal that a reload found has the reload's revision, and no cause or true time, so
+   * the logged departure of the same instance replaces it.
+   */
+  void recordLogged(Change departure) {
+    Change known = byName.get(departure.service().key());
+    if (known == null
+        || departure.revision() >= known.revision()
+        || (Arrays.equals(departure.instance().key(), known.instance().key())
+            && departure.revision() > known.instance().modRevision())) {
+      record(departure, true);
     }
   }
 

@@ -121,6 +121,37 @@ class DepartureLogTest {
   }
 
   @Test
+  void aMemberThatMissedTheLastDepartureLearnsItFromTheLog() {
+    byte[] pay = ServiceName.of("pay").key();
+    CatalogueIndex lagging = newIndexWithPay();
+    CatalogueIndex reloaded = newIndexWithPay();
+    registerAndDelete("pay/a", "");
+    List<Change> copied = log.upTo(revision);
+    unixMs += 1_000;
+    lagging.addDepartures(copied);
+    assertThat(lagging.publish(1).vanished().get(pay)).as("it still has the instance").isNull();
+
+    lagging.delete("/services/pay/a".getBytes(UTF_8), revision, new Deletion(revision, CAUSE));
+    assertThat(lagging.publish(revision).vanished().get(pay).unixMs()).isZero();
+
+    reloaded.beginReload(revision + 5);
+    reloaded.delete("/services/pay/a".getBytes(UTF_8), revision + 5);
+    reloaded.publish(revision + 5);
+    reloaded.addDepartures(copied);
+    Change vanished = reloaded.publish(revision + 5).vanished().get(pay);
+    assertThat(vanished.cause()).isEqualTo(CAUSE);
+    assertThat(vanished.unixMs()).isZero();
+  }
+
+  private CatalogueIndex newIndexWithPay() {
+    CatalogueIndex other =
+        new CatalogueIndex(new Sources(Source.DEFAULTS), 32 * LOG_BYTES, () -> unixMs, key -> null);
+    other.put("/services/pay/a".getBytes(UTF_8), Keys.own("pay", "h:1", "").getBytes(UTF_8), 7, 1);
+    other.publish(1);
+    return other;
+  }
+
+  @Test
   void theSecretsOfACheckLeaveWithItsInstance() {
     registerAndDelete("pay/a", ",'checks':[" + SECRET_CHECK + "]");
 

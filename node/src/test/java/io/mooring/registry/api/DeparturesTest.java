@@ -43,6 +43,8 @@ class DeparturesTest {
       until(() -> api.each(DEPARTED, "cause").size() == 7);
 
       JsonObject before = api.get(DEPARTED);
+      assertThat(api.each("problems", "problem")).containsExactly("vanished");
+      Object problems = api.get("problems").getValue("problems");
       assertThat(before.getJsonArray("unresponsive")).containsExactly("c");
       assertThat(before.getJsonArray("changes").stream().map(DeparturesTest::describe))
           .containsExactlyInAnyOrder(
@@ -73,6 +75,7 @@ class DeparturesTest {
         assertThat(member.get(DEPARTED).getValue("changes"))
             .as(name)
             .isEqualTo(before.getValue("changes"));
+        assertThat(member.get("problems").getValue("problems")).as(name).isEqualTo(problems);
       }
 
       cluster.lead("a");
@@ -148,6 +151,8 @@ class DeparturesTest {
       for (int restart = 0; restart < 2; restart++) {
         cluster.stop("a");
         cluster.start("a");
+        assertThat(new CatalogueClient(cluster.clientPort("a")).each("problems", "problem"))
+            .containsExactly("vanished");
         assertThat(new CatalogueClient(cluster.clientPort("a")).get(DEPARTED).getValue("changes"))
             .isEqualTo(before.getValue("changes"));
       }

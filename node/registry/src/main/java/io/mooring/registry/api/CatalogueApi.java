@@ -100,11 +100,24 @@ public final class CatalogueApi {
   }
 
   Future<Buffer> problems(CallContext context, Arguments arguments) {
-    return list(context, arguments, lists -> lists.problems(catalogue.unixMs()));
+    return listWithProblems(context, arguments, lists -> lists.problems(catalogue.unixMs()));
   }
 
   Future<Buffer> namespaces(CallContext context, Arguments arguments) {
-    return list(context, arguments, lists -> lists.namespaces(catalogue.unixMs()));
+    return listWithProblems(context, arguments, lists -> lists.namespaces(catalogue.unixMs()));
+  }
+
+  /** Waits for any departures that this member has missed, since they reveal vanished services. */
+  private Future<Buffer> listWithProblems(
+      CallContext context, Arguments arguments, Function<ListBuilder, JsonObject> list) {
+    return service
+        .authenticateReader(context)
+        .compose(user -> catalogue.current(loop))
+        .compose(view ->
+            view.loaded() && catalogue.departureLog().gap() != null
+                ? shared.departures().pull(loop)
+                : Future.succeededFuture())
+        .compose(unresponsive -> list(context, arguments, list));
   }
 
   Future<HttpReply> prometheus(CallContext context, Arguments arguments) {
