@@ -261,7 +261,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     return orphanRetentionNs;
   }
 
-  /** Returns the current time on the clock that timestamps changes. Thread-safe. */
+  @Override
   public long unixMs() {
     return unixMs.getAsLong();
   }

@@ -6,6 +6,9 @@ public interface CatalogueReader {
   /** Returns the latest view. */
   CatalogueView view();
 
+  /** Returns the current time on the clock that timestamps changes. */
+  long unixMs();
+
   /**
    * Adds a listener that runs after each new {@link #view} is published. It runs on the catalog
    * thread and must return immediately.

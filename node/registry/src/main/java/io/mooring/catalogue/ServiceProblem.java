@@ -66,9 +66,7 @@ public record ServiceProblem(
     }
     for (TreeCursor<Change> all = view.vanished().cursor(); all.next(); ) {
       Change lastDeparture = all.value();
-      if (nowMs - lastDeparture.unixMs() < MAX_VANISHED_AGE_MS
-          && !isRetirement(lastDeparture)
-          && filter.matches(lastDeparture.instance())) {
+      if (isProblem(lastDeparture, nowMs) && filter.matches(lastDeparture.instance())) {
         problems.add(
             new ServiceProblem(
                 lastDeparture.service(),
@@ -80,6 +78,16 @@ public record ServiceProblem(
     }
     problems.sort(Comparator.comparing(ServiceProblem::kind));
     return problems;
+  }
+
+  /** Returns whether a service counts as {@link Kind#VANISHED}. */
+  public static boolean hasVanished(CatalogueView view, ServiceName service, long nowMs) {
+    Change lastDeparture = view.vanished().get(service.key());
+    return lastDeparture != null && isProblem(lastDeparture, nowMs);
+  }
+
+  private static boolean isProblem(Change lastDeparture, long nowMs) {
+    return nowMs - lastDeparture.unixMs() < MAX_VANISHED_AGE_MS && !isRetirement(lastDeparture);
   }
 
   /**

@@ -26,6 +26,11 @@ class CatalogueCursorTest implements CatalogueReader, CatalogueCursor.ChangeCons
   }
 
   @Override
+  public long unixMs() {
+    return 0;
+  }
+
+  @Override
   public void addListener(Runnable listener) {
     listeners.add(listener);
   }

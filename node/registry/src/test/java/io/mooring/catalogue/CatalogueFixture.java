@@ -31,6 +31,11 @@ public final class CatalogueFixture implements CatalogueReader {
   }
 
   @Override
+  public long unixMs() {
+    return 0;
+  }
+
+  @Override
   public void addListener(Runnable listener) {
     listeners.add(listener);
   }

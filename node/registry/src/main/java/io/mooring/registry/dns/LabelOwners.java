@@ -1,5 +1,6 @@
 package io.mooring.registry.dns;
 
+import java.util.function.Predicate;
 import io.mooring.base.Check;
 import io.mooring.base.StartupException;
 import io.mooring.catalogue.Namespace;
@@ -125,14 +126,21 @@ final class LabelOwners {
 
   /**
    * Returns the label's owner, or null if it has none. A configured owner may have no instances.
+   *
+   * @param hasVanished tests for a service that is having an outage, on which all members agree.
+   *     Its name does not pass to another service, which would get its callers' traffic
    */
-  @Nullable ServiceName resolve(String label) {
+  @Nullable ServiceName resolve(String label, Predicate<ServiceName> hasVanished) {
     ServiceName chosen = configured.get(label);
     TreeSet<Candidate> all = candidates.get(label);
     if (chosen != null || all == null) {
       return chosen;
     }
     Candidate strongest = all.first();
+    if (strongest.claim == Claim.DERIVED
+        && hasVanished.test(new ServiceName(strongest.service.namespace(), label.split("\\.", 2)[0]))) {
+      return null;
+    }
     Candidate next = all.size() == 1 ? null : all.higher(strongest);
     return next != null && next.claim == strongest.claim ? null : strongest.service;
   }

@@ -1,5 +1,6 @@
 package io.mooring.registry.dns;
 
+import io.mooring.catalogue.ServiceProblem;
 import io.mooring.base.BoundedCache;
 import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueReader;
@@ -77,7 +78,7 @@ final class ServiceIndex {
       return null;
     }
     catchUp(view);
-    ServiceName name = owners.resolve(label);
+    ServiceName name = owners.resolve(label, other -> ServiceProblem.hasVanished(view, other, catalogue.unixMs()));
     return name != null && presentServices.contains(name) ? view.service(name) : null;
   }
 

@@ -35,6 +35,7 @@ final class DnsFixture implements CatalogueReader {
   final Zone zone;
   final Responder responder;
   volatile boolean usersEnabled;
+  volatile long nowMs;
 
   private final CatalogueIndex index;
   private volatile CatalogueView view = CatalogueView.NOT_LOADED;
@@ -71,6 +72,11 @@ final class DnsFixture implements CatalogueReader {
   @Override
   public CatalogueView view() {
     return view;
+  }
+
+  @Override
+  public long unixMs() {
+    return nowMs;
   }
 
   @Override

@@ -13,6 +13,8 @@ import org.xbill.DNS.Type;
 /** Which service a label resolves to when several names map to it. */
 class LabelOwnersTest {
 
+  private static final long OUTAGE_MS = 15 * 60_000;
+
   private final DnsFixture dns = new DnsFixture();
 
   private void register(String service, int host) {
@@ -37,6 +39,8 @@ class LabelOwnersTest {
     assertThat(addresses("user-rpc")).containsExactly("10.0.0.3");
     leave("user-rpc");
     leave("user.rpc");
+    assertThat(addresses("user-rpc")).as("during its owner's outage").isEmpty();
+    dns.nowMs = OUTAGE_MS;
     assertThat(addresses("user-rpc")).containsExactly("10.0.0.2");
   }
 
@@ -46,6 +50,7 @@ class LabelOwnersTest {
     List<String> labels =
         names.stream().flatMap(name -> DnsLabels.allOf(ServiceName.of(name)).stream()).toList();
     Set<Integer> present = new HashSet<>();
+    dns.nowMs = OUTAGE_MS; // the fixture has no departure log to tell a new member about outages
     // A Gray code visits every set of services, and changes one service at a time.
     for (int step = 1; step < 1 << names.size(); step++) {
       int changed = Integer.numberOfTrailingZeros(step);

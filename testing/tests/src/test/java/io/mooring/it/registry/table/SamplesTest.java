@@ -177,6 +177,11 @@ class SamplesTest {
     }
 
     @Override
+    public long unixMs() {
+      return 0;
+    }
+
+    @Override
     public void addListener(Runnable listener) {}
   }
 }
