@@ -159,11 +159,11 @@
 # Unit of auto-compaction-retention: periodic for time, or revision for a number of revisions.
 #auto-compaction-mode: periodic
 
-# History to keep: hours or a duration such as 30m in periodic mode, or a number of revisions in revision mode. 0 keeps all history.
+# History to keep: hours or a duration such as 30m in periodic mode, or a number of revisions in revision mode. 0 keeps all history that fits.
 #auto-compaction-retention: 0
 
-# Compact the oldest history before any member's quota, heap or disk fills up.
-#auto-compaction-by-space: false
+# Compact the oldest history before new writes fill any member's quota, heap or disk. If false, a store that is full of history rejects writes, as in etcd.
+#auto-compaction-by-space: true
 
 # Service catalog
 

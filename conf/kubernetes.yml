@@ -1,5 +1,5 @@
-# The settings and certificates that kubeadm uses for a single-member etcd. Automatic compaction is
-# disabled because the API server compacts the store.
+# The settings and certificates that kubeadm uses for a single-member etcd. There is no
+# retention, because the API server compacts the store.
 name: control-plane
 # Must be owned by the user that runs Mooring: install -d -m 0700 -o mooring /var/lib/mooring
 data-dir: /var/lib/mooring

@@ -96,7 +96,7 @@ spec:
               value: >-
                 mooring-0=http://mooring-0.mooring-members:2380,mooring-1=http://mooring-1.mooring-members:2380,mooring-2=http://mooring-2.mooring-members:2380
             - {name: MOORING_LISTEN_METRICS_URLS, value: "http://0.0.0.0:2381"}
-            # Drops history that is old or does not fit, and guards the leases of services.
+            # Drops old history, and guards the leases of services.
             - {name: MOORING_PRESET, value: registry}
             # 2 GiB. The rest of the volume is for the log, the engine's overhead, and a snapshot.
             - {name: MOORING_QUOTA_BACKEND_BYTES, value: "2147483648"}

@@ -65,7 +65,10 @@ public record ProductionSettings(Path certificates) {
   /** Returns the production guide's registry settings, except those that name a location. */
   public static List<String> registryFlags() {
     return List.of(
-        "--preset=registry", "--quota-backend-bytes=2GiB", "--health-check-networks=127.0.0.1/32");
+        "--preset=registry",
+        "--auto-compaction-by-space=true",
+        "--quota-backend-bytes=2GiB",
+        "--health-check-networks=127.0.0.1/32");
   }
 
   public Credentials user() {

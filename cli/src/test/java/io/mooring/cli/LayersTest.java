@@ -125,7 +125,7 @@ class LayersTest {
     assertThat(config.logs().outputs()).containsExactly("stderr", "/tmp/x.log");
     assertThat(config.timing().progressNotifyNs()).isEqualTo(5_000_000_000L);
     assertThat(config.compaction())
-        .isEqualTo(new NodeConfig.Compaction(CompactionMode.PERIODIC, 7_200_000_000_000L, false));
+        .isEqualTo(new NodeConfig.Compaction(CompactionMode.PERIODIC, 7_200_000_000_000L, true));
   }
 
   @Test

@@ -8,7 +8,6 @@ import io.mooring.catalogue.control.InstanceRegistrar;
 import io.mooring.catalogue.control.OverrideWriter;
 import io.mooring.catalogue.store.Transactions;
 import io.mooring.config.DialectSettings;
-import io.mooring.config.NodeConfig;
 import io.mooring.console.HeldLeasesQuery;
 import io.mooring.dialect.Dialect;
 import io.mooring.dialect.DialectLoop;
@@ -117,7 +116,6 @@ final class RegistryComponents {
     CatalogueMetrics.registerMemory(opened.metrics, httpMemory);
     CatalogueMetrics.registerChecks(opened.metrics, meter);
     HttpMetrics.register(opened.metrics, traffic);
-    warnIfCompactionDisabled();
     reportFullCatalogue();
     for (DialectSettings settings : opened.config.dialects()) {
       Dialect dialect = Dialect.named(settings.name());
@@ -136,24 +134,6 @@ final class RegistryComponents {
         new Dependents(Dialect.formats()),
         readers,
         () -> core.apply().view().engine());
-  }
-
-  /**
-   * Warns if compaction is disabled on a registry. Users of the etcd API know about compaction, but
-   * someone who has enabled a registry feature may not.
-   */
-  private void warnIfCompactionDisabled() {
-    NodeConfig config = opened.config;
-    HealthWarnings.HealthWarning warning =
-        opened.warnings.declare("no-compaction", "Automatic compaction is disabled");
-    boolean isRegistry =
-        !config.dialects().isEmpty() || !config.catalogue().probedNetworks().isEmpty();
-    NodeConfig.Compaction compaction = config.compaction();
-    if (isRegistry && compaction.mode() == NodeConfig.CompactionMode.OFF && !compaction.bySpace()) {
-      warning.raise(
-          "Every registration and status change is kept until the disk is full. Start the members"
-              + " with --preset registry, or set --auto-compaction-retention.");
-    }
   }
 
   private void reportFullCatalogue() {

@@ -126,6 +126,7 @@ class DefragmentTest {
   @Test
   void theAlarmCanBeDisarmedAfterCompactingAndDefragmenting() {
     cluster.flags().put("quota-backend-bytes", Integer.toString(13 * 4096));
+    cluster.flags().put("auto-compaction-by-space", "false");
     cluster.found("a");
     cluster.put("a", "small", 64);
     PutRequest page =

@@ -14,6 +14,7 @@ import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestCluster;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.stream.Stream;
@@ -87,15 +88,20 @@ class HistorySpaceTest {
   @ParameterizedTest
   @MethodSource("io.mooring.testing.TestNode#engines")
   @Tag("gate")
-  void aStoreThatIsFullOfHistoryRecoversWithTheFlagAndStaysWritable(String engine) {
+  void aStoreThatIsFullOfHistoryRecoversAtTheFirstWriteAndStaysWritable(String engine) {
     cluster.flags().putAll(Map.of("storage-engine", engine, "quota-backend-bytes", "8MiB"));
+    cluster.flags().put("auto-compaction-by-space", "false");
     cluster.found("a");
     assertThatThrownBy(() -> churn(9)).hasMessageContaining("space exceeded");
     until(() -> view().alarms().noSpace());
     assertThat(view().compactRevision()).as("as in etcd").isNegative();
 
     cluster.stop("a");
-    cluster.start("a", "--auto-compaction-by-space");
+    cluster.flags().remove("auto-compaction-by-space");
+    cluster.start("a");
+    until(() -> historyIsMeasured("a"));
+    assertThat(view().compactRevision()).as("nothing has asked for space").isNegative();
+    assertThatThrownBy(() -> put("k0")).hasMessageContaining("space exceeded");
     until(() -> !view().alarms().noSpace());
     assertThat(keptMebibytes()).isGreaterThanOrEqualTo(2);
 
@@ -106,10 +112,36 @@ class HistorySpaceTest {
         .containsPattern("mooring_history_space_compactions_total [1-9]");
   }
 
+  private boolean historyIsMeasured(String leader) {
+    return MetricsPage.of(cluster.clientPort(leader)).value("mooring_history_droppable_ratio")
+        > 0.9;
+  }
+
+  @Test
+  @Tag("gate")
+  void aWriteThatAFollowerRejectsMakesTheLeaderCompact() {
+    cluster.flags().put("quota-backend-bytes", "4MiB");
+    cluster.flags().put("auto-compaction-by-space", "false");
+    cluster.found("a", "b");
+    assertThatThrownBy(() -> churn(5)).hasMessageContaining("space exceeded");
+    until(() -> cluster.all().stream().allMatch(it -> it.view().alarms().noSpace()));
+
+    cluster.flags().remove("auto-compaction-by-space");
+    for (String name : List.of("a", "b")) {
+      cluster.stop(name);
+      cluster.start(name);
+    }
+    cluster.lead("b");
+    until(() -> historyIsMeasured("b"));
+    assertThat(view().compactRevision()).isNegative();
+    assertThatThrownBy(() -> put("k0")).hasMessageContaining("space exceeded");
+    until(() -> !view().alarms().noSpace());
+  }
+
   @Test
   @Tag("gate")
   void liveDataThatDoesNotFitIsStillRefused() {
-    cluster.flags().putAll(Map.of("preset", "registry", "quota-backend-bytes", "4MiB"));
+    cluster.flags().put("quota-backend-bytes", "4MiB");
     cluster.found("a");
     assertThatThrownBy(() -> Stream.iterate(0, i -> i + 1).limit(200).forEach(i -> put("k" + i)))
         .hasMessageContaining("space exceeded");
@@ -119,7 +151,6 @@ class HistorySpaceTest {
   @Test
   @Tag("gate")
   void theHeapOfAFollowerCounts() {
-    cluster.flags().put("preset", "registry");
     String members = cluster.initialCluster("a", "b", "c");
     Stream.of(Map.entry("a", "lmdb"), Map.entry("b", "rocksdb"), Map.entry("c", "memory"))
         .map(member ->
@@ -137,7 +168,7 @@ class HistorySpaceTest {
   @Test
   @Tag("faults")
   void theMapOfLmdbCounts() {
-    cluster.flags().putAll(Map.of("preset", "registry", "storage-engine", "lmdb"));
+    cluster.flags().put("storage-engine", "lmdb");
     cluster.flags().put("engine-option", "lmdb.map-bytes=1GiB");
     cluster.found("a");
     churnBelow(1_200, 500 * MIB);
@@ -147,7 +178,7 @@ class HistorySpaceTest {
   @Test
   @Tag("gate")
   void aReaderKeepsCompactedHistoryOnlyWhileThereIsRoom() {
-    cluster.flags().putAll(Map.of("preset", "registry", "quota-backend-bytes", "8MiB"));
+    cluster.flags().put("quota-backend-bytes", "8MiB");
     cluster.found("a");
     PinRegistry pins = cluster.leader().core().apply().pins();
     try (PinRegistry.Pin pin = pins.pin(1, "stalled backup", System.nanoTime() + (1L << 40))) {

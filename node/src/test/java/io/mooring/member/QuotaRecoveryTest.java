@@ -58,7 +58,9 @@ class QuotaRecoveryTest {
   @Covers("M12")
   void fullStoreRefusesGrowingWritesAndRecovers(String engine) {
     String quota = Integer.toString(QUOTA_BYTES);
-    try (TestNode mooring = TestNode.start(temp, engine, "--quota-backend-bytes", quota);
+    try (TestNode mooring =
+            TestNode.start(
+                temp, engine, "--quota-backend-bytes", quota, "--auto-compaction-by-space=false");
         RawClient client = new RawClient(mooring.clientPort())) {
       LeaseGrantResponse lease =
           call(client, "Lease/LeaseGrant", grant(), LeaseGrantResponse.getDefaultInstance())

@@ -90,7 +90,7 @@ class RegistryLimitsTest {
   @Test
   @Covers("G3")
   void inAFullStoreInstancesStillFailRecoverAndAreDrained() throws Exception {
-    start(Map.of("quota-backend-bytes", "200000"));
+    start(Map.of("quota-backend-bytes", "200000", "auto-compaction-by-space", "false"));
     register("default", "a", ",'checks':[{'ttl':'1m'}]");
     api.put("ballast", "x".repeat(150_000), 0);
     String tooMuch = JsonClient.key("ballast").put("value", "eHh4".repeat(30_000)).encode();
@@ -156,11 +156,8 @@ class RegistryLimitsTest {
   }
 
   @Test
-  @Covers("G10")
-  void withoutThePresetEndlessHistoryIsReportedAndAControlKeyIsNeverTouched() throws Exception {
-    start(Map.of("health-check-networks", "127.0.0.1"));
-    assertThat(MetricsPage.get(api.port(), "/metrics"))
-        .contains("mooring_danger{danger=\"no-compaction\"} 1");
+  void withoutThePresetAControlKeyIsNeverTouched() throws Exception {
+    start(Map.of());
     api.put("/mooring/registry/control/s/gone", "{'drain':true}", 0);
     List<Object> written = api.each("controls", "modRevision");
     cluster.advance(Duration.ofDays(10));

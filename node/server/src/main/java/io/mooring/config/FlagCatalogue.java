@@ -413,12 +413,13 @@ public final class FlagCatalogue {
         Disclosure.SINGLE_VALUE,
         "0",
         "History to keep: hours or a duration such as 30m in periodic mode, or a number of"
-            + " revisions in revision mode. 0 keeps all history.");
+            + " revisions in revision mode. 0 keeps all history that fits.");
     addFlag(
         "auto-compaction-by-space",
         Kind.SWITCH,
-        "false",
-        "Compact the oldest history before any member's quota, heap or disk fills up.");
+        "true",
+        "Compact the oldest history before new writes fill any member's quota, heap or disk. If"
+            + " false, a store that is full of history rejects writes, as in etcd.");
     addIgnoredFlag(
         "compaction-batch-limit", Kind.NUMBER, "0", "Compaction runs in time-limited batches.");
     addIgnoredFlag(

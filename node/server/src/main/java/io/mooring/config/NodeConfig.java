@@ -480,7 +480,7 @@ public record NodeConfig(
         throw setting.invalid("must be a non-negative number of hours, or a duration such as 10m");
       }
       if (ns < 0) {
-        setting.warn("is negative; compaction is disabled");
+        setting.warn("is negative; periodic compaction is disabled");
       } else if (ns > 0 && ns < MIN_PERIOD_NS) {
         setting.warn("raised to the minimum of 10ms");
       }

@@ -42,7 +42,6 @@ final class Preset {
     if (settings.get("auto-compaction-mode").text().equalsIgnoreCase("periodic")) {
       values.put("auto-compaction-retention", "72h");
     }
-    values.put("auto-compaction-by-space", "true");
     values.put("lease-expiry-guard-prefixes", String.join(",", GUARDED_PREFIXES));
     values.put("orphaned-control-retention", "7d");
     return values;

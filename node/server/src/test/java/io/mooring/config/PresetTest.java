@@ -18,9 +18,9 @@ class PresetTest {
   private static final String REGISTRY = "--preset=registry";
 
   @Test
-  void withoutAPresetNothingIsRemoved() {
+  void withoutAPresetNothingIsRemovedByAge() {
     NodeConfig config = read();
-    assertThat(config.compaction().mode()).isEqualTo(CompactionMode.OFF);
+    assertThat(config.compaction()).isEqualTo(new Compaction(CompactionMode.OFF, 0, true));
     assertThat(config.catalogue().orphanRetentionNs()).isZero();
     assertThat(config.limits().guardedPrefixes()).isEmpty();
   }

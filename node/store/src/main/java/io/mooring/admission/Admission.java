@@ -214,7 +214,11 @@ public final class Admission implements Proposals {
     if (bytes == 0) {
       return null;
     }
-    if (!overQuota && !shared.diskFull.getAsBoolean()) {
+    boolean isFull = overQuota || shared.diskFull.getAsBoolean();
+    if (isFull || consensus.view().alarms().noSpace()) {
+      capacity.recordBlockedWrite();
+    }
+    if (!isFull) {
       shared.noSpaceBypass.refillUnlessFull();
       return null;
     }

@@ -78,6 +78,7 @@ public final class ClusterCapacity {
   private volatile long diskLimitBytes = UNLIMITED;
   private volatile long diskFullAtBytes = UNLIMITED;
   private volatile int replicaCount;
+  private volatile boolean blockedWrite;
 
   private record Report(MemberCapacity capacity, long atMeasurement) {}
 
@@ -266,7 +267,8 @@ public final class ClusterCapacity {
             .setIdleHeapResident(engine.heapResident())
             .setDiskLimitBytes(Math.max(1, diskLimitBytes))
             .setDiskFullAtBytes(Math.max(1, diskFullAtBytes))
-            .setCopiesBelow(engine.copiesVersionsBelow());
+            .setCopiesBelow(engine.copiesVersionsBelow())
+            .setBlockedWrite(blockedWrite);
     return new Report(own.build(), measurements.get());
   }
 
@@ -285,6 +287,16 @@ public final class ClusterCapacity {
     View currentView = view.get();
     return Math.min(quota.limitBytes(currentView), diskLimitBytes)
         - StoreStats.logicalBytes(currentView);
+  }
+
+  /** Records that the cluster had no space for a write. The next report includes it. */
+  void recordBlockedWrite() {
+    blockedWrite = true;
+  }
+
+  /** Whether any member has had no space for a write since that member started. */
+  public boolean hasBlockedWrite() {
+    return reports.values().stream().anyMatch(report -> report.capacity.getBlockedWrite());
   }
 
   /** Returns what this member reports to the others. */

@@ -12,6 +12,7 @@ import io.mooring.read.ReaderPool;
 import io.vertx.core.Future;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -38,6 +39,10 @@ import java.util.function.Supplier;
  *
  * <p>History is compacted only to make room for writes: after a put, or to clear NOSPACE. An
  * accidental delete can therefore still be reverted.
+ *
+ * <p>A restart or an upgrade discards nothing, however full the store is. History that is already
+ * in the margin at startup stays until new puts have used half of the space that was left, and an
+ * alarm stays until a client tries to write.
  *
  * <p>Confined to the background event loop, except for {@link #historyShare}.
  */
@@ -72,6 +77,7 @@ public final class HistoryBudget {
   private final Supplier<View> view;
   private final LongFunction<StoreLimit> limit;
   private final LongSupplier putBytes;
+  private final BooleanSupplier hasBlockedWrite;
   private final RecentWrites recentWrites = new RecentWrites();
   private final HistorySizes sizes = new HistorySizes();
 
@@ -95,19 +101,23 @@ public final class HistoryBudget {
    *
    * @param limit given the size of the live data, returns the limit of the member that fills up
    *     first; must not block
-   * @param putBytes returns the total key and value bytes of all puts so far
+   * @param putBytes returns the total key and value bytes of the puts since this member began to
+   *     serve, which excludes those that it replayed from the log
+   * @param hasBlockedWrite whether any member has had no space for a write
    */
   public HistoryBudget(
       Loop loop,
       ReaderPool readers,
       Supplier<View> view,
       LongFunction<StoreLimit> limit,
-      LongSupplier putBytes) {
+      LongSupplier putBytes,
+      BooleanSupplier hasBlockedWrite) {
     this.loop = loop;
     this.readers = readers;
     this.view = view;
     this.limit = limit;
     this.putBytes = putBytes;
+    this.hasBlockedWrite = hasBlockedWrite;
   }
 
   /**
@@ -180,7 +190,8 @@ public final class HistoryBudget {
       recentWrites.recordLive(liveBytes);
       hasGrown &= !fits;
     }
-    if (fits || !(hasGrown || mayClearAlarm(fullestLimit, budgetBytes))) {
+    boolean putsNeedSpace = hasGrown && putBytes.getAsLong() >= budgetBytes - historyBytes;
+    if (fits || !(putsNeedSpace || mayClearAlarm(fullestLimit, budgetBytes))) {
       return Optional.empty();
     }
     recentWrites.resetPeakLiveBytes(); // writes do need the space, so restore the full margin
@@ -191,11 +202,12 @@ public final class HistoryBudget {
   }
 
   /**
-   * Whether a compaction could clear NOSPACE. On the heap, even a small history can use a lot of
-   * memory, so compacting is always worth trying.
+   * Whether clients are writing, and a compaction could clear NOSPACE for them. On the heap, even a
+   * small history can use a lot of memory, so compacting is always worth trying.
    */
   private boolean mayClearAlarm(StoreLimit fullestLimit, long budgetBytes) {
     return view.get().alarms().noSpace()
+        && (putBytes.getAsLong() > 0 || hasBlockedWrite.getAsBoolean())
         && (budgetBytes > 0 || fullestLimit.kind() == StoreLimit.Kind.HEAP);
   }
 

@@ -63,6 +63,9 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
   private final Quotas.Tracker quotas;
   private final List<Task> whileServing = new ArrayList<>();
 
+  /** The bytes of the puts that this member applied while it caught up at startup. */
+  private volatile long replayedPutBytes;
+
   StoreTasks(
       RestoredStore restored,
       ReplicatedStore store,
@@ -97,7 +100,12 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
         new HistoryAge(loop, clock, raft::view, restored.environment.warnings());
     HistoryBudget budget =
         new HistoryBudget(
-            loop, readers, raft::view, capacity::storeLimit, apply.meter().putBytes::sum);
+            loop,
+            readers,
+            raft::view,
+            capacity::storeLimit,
+            () -> apply.meter().putBytes.sum() - replayedPutBytes,
+            capacity::hasBlockedWrite);
     PinExpiry pins = new PinExpiry(loop, apply.pins());
     compaction =
         retention.ageNs() > 0
@@ -184,6 +192,7 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
 
   /** Starts lease expiry and the other tasks that run while the member is serving. Any thread. */
   public void serve() {
+    replayedPutBytes = store.apply().meter().putBytes.sum();
     // Register before lease expiry loads a view, or it could miss a grant in between.
     store.apply().addLeaseSink(leases);
     store.apply().addEventSink(quotas);

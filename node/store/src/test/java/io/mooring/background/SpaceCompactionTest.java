@@ -41,6 +41,7 @@ class SpaceCompactionTest {
   private long limitBytes = LIMIT_BYTES;
   private long largestBytes;
   private long putBytes;
+  private boolean blockedWrite;
   private int reads;
 
   /** Whether the engine frees what is compacted, as it does unless a reader holds that. */
@@ -75,7 +76,8 @@ class SpaceCompactionTest {
             },
             member::view,
             liveBytes -> new StoreLimit(limitBytes, member.id, StoreLimit.Kind.QUOTA),
-            () -> putBytes);
+            () -> putBytes,
+            () -> blockedWrite);
     reach.start();
     AutoCompaction.byRevision(member.loop, member.clock, member, proposals, member.id, 0)
         .withBudget(budget)
@@ -131,6 +133,23 @@ class SpaceCompactionTest {
 
   private List<Command> compactions() {
     return world.proposals.stream().filter(Command::hasCompaction).toList();
+  }
+
+  private void raiseAlarm() {
+    AlarmRequest.Builder alarm =
+        AlarmRequest.newBuilder()
+            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
+            .setAlarm(AlarmType.NOSPACE)
+            .setMemberID(member.id);
+    apply(Command.newBuilder().setByMember(true).setAlarm(alarm));
+  }
+
+  /** Starts as a member does that finds a store with so many overwrites. */
+  private void startWithHistory(int puts) {
+    churn(puts, 0);
+    putBytes = 0;
+    start();
+    pass(SECOND);
   }
 
   private boolean inDanger() {
@@ -243,18 +262,34 @@ class SpaceCompactionTest {
     assertThat(compactions()).as("nothing needs the space").isEmpty();
 
     limitBytes = 5 * KIB;
-    AlarmRequest.Builder alarm =
-        AlarmRequest.newBuilder()
-            .setAction(AlarmRequest.AlarmAction.ACTIVATE)
-            .setAlarm(AlarmType.NOSPACE)
-            .setMemberID(member.id);
-    apply(Command.newBuilder().setByMember(true).setAlarm(alarm));
+    raiseAlarm();
     pass(5 * SECOND);
     assertThat(compactions()).as("not even the live data fits").isEmpty();
 
     limitBytes = 500 * KIB;
     pass(5 * SECOND);
     assertThat(keptRevisions()).isBetween(250L, 400L);
+  }
+
+  @Test
+  void aNearlyFullStoreKeepsItsHistoryUntilNewPutsUseHalfOfTheRest() {
+    startWithHistory(920);
+    churn(25, SECOND);
+    assertThat(compactions()).isEmpty();
+    churn(20, SECOND);
+    assertThat(compactions()).hasSize(1);
+    assertThat(largestBytes).isLessThan(LIMIT_BYTES);
+  }
+
+  @Test
+  void anAlarmFromBeforeStartupCostsNoHistoryUntilItBlocksAWrite() {
+    startWithHistory(1_000);
+    raiseAlarm();
+    pass(5 * SECOND);
+    assertThat(compactions()).isEmpty();
+    blockedWrite = true;
+    pass(SECOND);
+    assertThat(compactions()).hasSize(1);
   }
 
   @Test

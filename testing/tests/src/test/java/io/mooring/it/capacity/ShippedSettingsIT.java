@@ -98,10 +98,13 @@ class ShippedSettingsIT {
     settings.put("name", "default");
     List<String> lines =
         settings.entrySet().stream().map(each -> each.getKey() + ": " + each.getValue()).toList();
-    String flag = "--config-file=" + Files.write(temp.resolve("mooring.yml"), lines);
+    String[] flags = {
+      "--config-file=" + Files.write(temp.resolve("mooring.yml"), lines),
+      "--auto-compaction-by-space=" + settings.getOrDefault("auto-compaction-by-space", "true")
+    };
 
     int keys;
-    try (ServerProcess member = Stores.start(temp.resolve("data"), engine, HEAP_MIB, flag);
+    try (ServerProcess member = Stores.start(temp.resolve("data"), engine, HEAP_MIB, flags);
         RawClient client = Stores.connect(member)) {
       keys = Stores.fill(client, MORE_THAN_THE_HEAP, VALUE_BYTES);
       assertThat(keys).isStrictlyBetween(5_000, MORE_THAN_THE_HEAP);
@@ -109,14 +112,13 @@ class ShippedSettingsIT {
       member.kill9();
     }
 
-    try (ServerProcess member = Stores.start(temp.resolve("data"), engine, HEAP_MIB, flag);
+    try (ServerProcess member = Stores.start(temp.resolve("data"), engine, HEAP_MIB, flags);
         RawClient client = Stores.connect(member)) {
       assertThat(Stores.count(client)).isEqualTo(keys);
       assertThat(Stores.fill(client, keys, VALUE_BYTES)).isZero();
       long revision = Stores.deleteBelow(client, keys).value().getHeader().getRevision();
       RawClient.Reply<?> compaction = Stores.compact(client, revision);
-      if (!compaction.ok()) { // the preset compacts by space, and may have been first
-        assertThat(settings).containsEntry("preset", "registry");
+      if (!compaction.ok()) { // the member compacts by space, and may have been first
         assertThat(compaction.status().getDescription()).isEqualTo(EtcdError.COMPACTED.text());
       }
       Stores.awaitWrites(client);

@@ -22,6 +22,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionFactory;
 
@@ -46,9 +47,13 @@ final class Stores {
     return ServerProcess.run(command, Map.of(), port);
   }
 
-  /** It has the launcher's collector, which leaves less of the heap than others. */
+  /**
+   * It has the launcher's collector, which leaves less of the heap than others. Unless the flags
+   * say otherwise, only the test compacts it.
+   */
   static Program program(String engine, int heapMebibytes, String... flags) {
-    return Program.mooring(engine, flags)
+    Stream<String> all = Stream.concat(Stream.of(Program.MANUAL_COMPACTION), Stream.of(flags));
+    return Program.mooring(engine, all.toArray(String[]::new))
         .withJvmFlags("-XX:-UseSerialGC", "-XX:+UseParallelGC", "-Xmx" + heapMebibytes + "m");
   }
 

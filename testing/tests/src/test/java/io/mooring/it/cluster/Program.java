@@ -21,6 +21,9 @@ public record Program(String name, List<String> command) {
   public static final String STEADY_LEADER =
       "--election-timeout=" + TestCluster.STEADY_ELECTION_TIMEOUT_MS;
 
+  /** For tests that fill a store and then compact it themselves, as an operator of etcd does. */
+  public static final String MANUAL_COMPACTION = "--auto-compaction-by-space=false";
+
   /** Returns real etcd. Skips the test if etcd is not installed. */
   public static Program etcd() {
     String path = Tools.need("etcd", "etcd-server").toString();

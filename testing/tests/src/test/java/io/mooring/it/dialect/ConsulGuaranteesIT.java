@@ -164,7 +164,11 @@ class ConsulGuaranteesIT {
   @Covers("G3")
   void inAFullStoreKeysAreDeletedAndSessionsEnd() {
     try (MooringCluster full =
-        MooringCluster.builder().consul().flag("quota-backend-bytes", "2000000").start()) {
+        MooringCluster.builder()
+            .consul()
+            .flag("quota-backend-bytes", "2000000")
+            .flag("auto-compaction-by-space", "false")
+            .start()) {
       ConsulClient client = ConsulClient.of(full.member(0));
       String expiring = client.session("{'TTL':'600s'}");
       String destroyed = client.session("{'Behavior':'delete'}");

@@ -59,7 +59,8 @@ class EndOfSpaceIT {
   @Covers({"S20", "F13"})
   @Tag("faults")
   void aMemberWithAFullMapRestartsAndTakesDeletes() {
-    Program program = Program.mooring("lmdb", "--engine-option=map-bytes=1GiB");
+    Program program =
+        Program.mooring("lmdb", "--engine-option=map-bytes=1GiB", Program.MANUAL_COMPACTION);
     try (ServerCluster cluster = ServerCluster.start(temp, List.of(program))) {
       try (RawClient client = clientOf(cluster)) {
         assertThat(fill(cluster, client)).isGreaterThan(300);
@@ -106,7 +107,8 @@ class EndOfSpaceIT {
   private Program onSmallDisk(String directory, String size, String engine) throws Exception {
     Path disk = Files.createDirectory(temp.resolve(directory));
     assumeTrue(SmallDisk.canMount(disk), "no mounts of one's own here");
-    Program member = Program.mooring(engine, "--wal-dir=" + temp.resolve("log/wal"));
+    Program member =
+        Program.mooring(engine, "--wal-dir=" + temp.resolve("log/wal"), Program.MANUAL_COMPACTION);
     return new Program(engine, SmallDisk.around(disk, size, member.command()));
   }
 

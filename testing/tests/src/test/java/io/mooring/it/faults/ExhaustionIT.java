@@ -53,7 +53,10 @@ class ExhaustionIT {
       Path disk = Files.createDirectory(temp.resolve("m" + programs.size()));
       assumeTrue(SmallDisk.canMount(disk), "no mounts of one's own here");
       programs.add(
-          new Program(engine, SmallDisk.around(disk, "300m", Program.mooring(engine).command())));
+          new Program(
+              engine,
+              SmallDisk.around(
+                  disk, "300m", Program.mooring(engine, Program.MANUAL_COMPACTION).command())));
     }
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
       int first = cluster.awaitLeader();
@@ -78,7 +81,8 @@ class ExhaustionIT {
   @Test
   @Covers("F14")
   void allMembersRefusePutsAboveTheQuotaUntilTheyAreCleanedUp(TestReporter reporter) {
-    List<Program> programs = Program.mixed("--quota-backend-bytes=" + (QUOTA_MIB << 20));
+    List<Program> programs =
+        Program.mixed("--quota-backend-bytes=" + (QUOTA_MIB << 20), Program.MANUAL_COMPACTION);
     try (ServerCluster cluster = ServerCluster.start(temp, programs);
         RawClient leader = client(cluster, cluster.awaitLeader())) {
       int stored = 0;

@@ -14,6 +14,7 @@ import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.it.ServerProcess;
 import io.mooring.it.SmallDisk;
+import io.mooring.it.cluster.Program;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
 import java.io.IOException;
@@ -52,6 +53,7 @@ class FullDiskIT {
     assumeTrue(SmallDisk.canMount(disk), "no mounts of one's own here");
     int port = Tools.freePort();
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
+    command.add(Program.MANUAL_COMPACTION);
     command.addAll(
         List.of(
             "--data-dir=" + disk.resolve("data"),

@@ -21,6 +21,7 @@ import io.mooring.api.etcdserverpb.StatusRequest;
 import io.mooring.api.etcdserverpb.StatusResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.it.ServerProcess;
+import io.mooring.it.cluster.Program;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Tools;
@@ -72,6 +73,7 @@ class HeapQuotaIT {
         List.of(
             "--data-dir=" + temp.resolve("data"),
             "--storage-engine=" + engine,
+            Program.MANUAL_COMPACTION,
             "--listen-client-urls=" + ServerProcess.url(port),
             "--advertise-client-urls=" + ServerProcess.url(port),
             "--listen-peer-urls=" + ServerProcess.url(Tools.freePort())));

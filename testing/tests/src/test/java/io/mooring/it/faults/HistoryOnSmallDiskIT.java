@@ -34,7 +34,7 @@ class HistoryOnSmallDiskIT {
   @ValueSource(strings = {"lmdb", "rocksdb", "memory"})
   void theDiskIsWrittenOverAndNoWriteIsRefused(String engine) throws Exception {
     assumeTrue(SmallDisk.canMount(temp), "no mounts of one's own here");
-    List<String> member = Program.mooring(engine, "--preset=registry").command();
+    List<String> member = Program.mooring(engine).command();
     Program program = new Program(engine, SmallDisk.around(temp, DISK_MIB + "m", member));
     try (ServerCluster cluster = ServerCluster.start(temp, List.of(program));
         RawClient client = new RawClient(cluster.clientPorts().get(0), 60_000)) {

@@ -106,6 +106,7 @@ class LargestRequestIT {
                 "--advertise-client-urls=" + ServerProcess.url(clientPort),
                 "--listen-peer-urls=" + ServerProcess.url(peerPort),
                 "--max-request-bytes=" + MAX_REQUEST_BYTES,
+                Program.MANUAL_COMPACTION,
                 "--election-timeout=50000") // the timeout of a request is twice that
             .withJvmFlags("-Xmx" + heap)
             .command();

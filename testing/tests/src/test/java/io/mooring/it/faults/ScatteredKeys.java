@@ -45,8 +45,9 @@ final class ScatteredKeys {
     assumeTrue(SmallDisk.canMount(disk), "no mounts of one's own here");
     Program member =
         layout == null
-            ? Program.mooring(engine)
-            : Program.mooring(engine, "--engine-option=value-layout=" + layout);
+            ? Program.mooring(engine, Program.MANUAL_COMPACTION)
+            : Program.mooring(
+                engine, "--engine-option=value-layout=" + layout, Program.MANUAL_COMPACTION);
     program = new Program(engine, SmallDisk.around(disk, diskSize, member.command()));
   }
 

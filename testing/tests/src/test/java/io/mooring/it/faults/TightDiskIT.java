@@ -25,6 +25,7 @@ import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Objects;
@@ -111,7 +112,7 @@ class TightDiskIT {
   @Test
   @Covers({"R24", "F13"})
   void aMemberWithoutSpaceForASnapshotStaysBehindAndStopsNoWrites() throws Exception {
-    Program roomy = Program.mooring("memory", "--max-held-log-bytes=0");
+    Program roomy = Program.mooring("memory", "--max-held-log-bytes=0", Program.MANUAL_COMPACTION);
     List<Program> programs = List.of(roomy, roomy, onSmallDisk(2, "lmdb"));
     try (ServerCluster cluster = ServerCluster.start(temp, programs);
         RawClient client = new RawClient(cluster.clientPorts().get(0))) {
@@ -141,8 +142,9 @@ class TightDiskIT {
   private Program onSmallDisk(int member, String engine, String... flags) throws Exception {
     Path disk = Files.createDirectory(temp.resolve("m" + member));
     assumeTrue(SmallDisk.canMount(disk), "no mounts of one's own here");
-    return new Program(
-        engine, SmallDisk.around(disk, "320m", Program.mooring(engine, flags).command()));
+    List<String> command = new ArrayList<>(Program.mooring(engine, flags).command());
+    command.add(Program.MANUAL_COMPACTION);
+    return new Program(engine, SmallDisk.around(disk, "320m", command));
   }
 
   /** Waits until a log has left its small first segment, and has allocated the third one. */
