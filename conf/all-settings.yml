@@ -136,6 +136,9 @@
 # Maximum rate at which the leader sends Raft snapshots to all members, in bytes per second (at least 1 MiB). Keep it well above the write rate.
 #snapshot-send-rate-bytes: 67108864
 
+# Defer the expiry of registered instances when more than half of a service stops renewing or responding together. Other leases expire on time. Use the same value on all members.
+#instance-expiry-guard: true
+
 # Defer lease expiry when more than this percentage of regularly renewed leases, and more than 1,000, stop being renewed together. 0 disables this guard. Use the same value on all members.
 #lease-expiry-guard: 0
 

@@ -13,6 +13,7 @@ import io.mooring.config.NodeConfig.CompactionMode;
 import io.mooring.config.Settings;
 import io.mooring.net.tls.PemFile;
 import io.mooring.net.tls.TlsConfig;
+import io.mooring.outage.GuardedPrefix;
 import java.net.URI;
 import java.nio.file.Path;
 import java.util.List;
@@ -39,7 +40,15 @@ class LayersTest {
     assertThat(config.limits())
         .isEqualTo(
             new NodeConfig.Limits(
-                0, 1_572_864, 128, 10_000, 20_000, 1L << 30, 64L << 20, 0, List.of()));
+                0,
+                1_572_864,
+                128,
+                10_000,
+                20_000,
+                1L << 30,
+                64L << 20,
+                0,
+                GuardedPrefix.INSTANCES));
     assertThat(config.timing()).isEqualTo(new NodeConfig.Timing(100, 1000, 600_000_000_000L));
     assertThat(config.compaction().mode()).isEqualTo(CompactionMode.OFF);
     assertThat(config.logs().level()).isEqualTo("INFO");

@@ -123,9 +123,9 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
   }
 
   /**
-   * Enables the expiry guard if it is configured. A compatibility API also enables it, because that
-   * API needs a grace period after outages, but this doesn't defer the expiry of leases outside
-   * that API.
+   * Enables the expiry guard unless it has no rule. A compatibility API always enables it, because
+   * that API needs a grace period after outages, but this doesn't defer the expiry of leases
+   * outside that API.
    */
   private void enableExpiryGuard(CatalogueReader catalogue, List<Dependents.Format> dialects) {
     NodeConfig config = opened.config;

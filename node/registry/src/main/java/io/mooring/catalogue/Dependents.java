@@ -8,6 +8,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.Snapshot;
 import io.mooring.api.storage.Version;
 import io.mooring.api.storage.VersionCursor;
+import io.mooring.config.catalogue.Layout;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyValueCodec;
 import io.mooring.outage.DeferralPolicy;
@@ -87,23 +88,26 @@ public final class Dependents {
       return backsSession ? Kind.LOCK : Kind.RELAYED_LEASE;
     }
     for (String directory : List.of(namespace.keys().serving(), namespace.keys().standby())) {
-      if (key.startsWith(directory)
-          && isCompatibilityApiInstance(view, namespace, key.substring(directory.length()))) {
-        return Kind.RELAYED_LEASE;
+      if (key.startsWith(directory)) {
+        return kindOfInstance(view, namespace, key.substring(directory.length()));
       }
     }
     return Kind.LEASE;
   }
 
-  private static boolean isCompatibilityApiInstance(
-      CatalogueView view, Namespace namespace, String path) {
+  private static Kind kindOfInstance(CatalogueView view, Namespace namespace, String path) {
     int slash = path.indexOf('/');
     if (slash <= 0) {
-      return false;
+      return Kind.LEASE;
     }
     ServiceName service = new ServiceName(namespace, path.substring(0, slash));
     Instance instance = view.instance(new InstanceName(service, path.substring(slash + 1)));
-    return instance != null && !SELF_RENEWING_ORIGINS.contains(instance.origin().via());
+    if (instance == null || instance.layout() != Layout.MOORING) {
+      return Kind.LEASE;
+    }
+    return SELF_RENEWING_ORIGINS.contains(instance.origin().via())
+        ? Kind.INSTANCE
+        : Kind.RELAYED_LEASE;
   }
 
   /** Classifies the probe of an instance or node. Runs on a reader thread. */

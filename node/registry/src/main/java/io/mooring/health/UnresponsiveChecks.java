@@ -204,8 +204,7 @@ final class UnresponsiveChecks {
 
   private int thresholdPercentOf(InstanceName name) {
     ByteString key = ByteString.copyFromUtf8(name.servingKey());
-    return prefixes.stream()
-        .filter(prefix -> prefix.groupOf(key) != null)
+    return GuardedPrefix.matching(prefixes, key).stream()
         .mapToInt(GuardedPrefix::percent)
         .min()
         .orElse(UNGUARDED_PERCENT);

@@ -359,6 +359,13 @@ public final class FlagCatalogue {
         "Maximum rate at which the leader sends Raft snapshots to all members, in bytes per second"
             + " (at least 1 MiB). Keep it well above the write rate.");
     addFlag(
+        "instance-expiry-guard",
+        Kind.SWITCH,
+        "true",
+        "Defer the expiry of registered instances when more than half of a service stops renewing"
+            + " or responding together. Other leases expire on time. Use the same value on all"
+            + " members.");
+    addFlag(
         "lease-expiry-guard",
         Kind.NUMBER,
         "0",

@@ -347,7 +347,8 @@ public record NodeConfig(
    *     per second
    * @param leaseExpiryGuard the percentage of leases that may stop being renewed together before
    *     their expiry is deferred; 0 to never defer it
-   * @param guardedPrefixes key prefixes that have their own percentage
+   * @param guardedPrefixes key prefixes that have their own percentage, including the default rules
+   *     for instances
    */
   public record Limits(
       long quotaBytes,
@@ -380,10 +381,11 @@ public record NodeConfig(
           settings.get("max-held-log-bytes").number(0, 1L << 50),
           settings.get("snapshot-send-rate-bytes").number(1 << 20, 1L << 40),
           (int) settings.get("lease-expiry-guard").number(0, 100),
-          guardedPrefixes(settings.get("lease-expiry-guard-prefixes")));
+          guardedPrefixes(settings));
     }
 
-    private static List<GuardedPrefix> guardedPrefixes(Setting setting) {
+    private static List<GuardedPrefix> guardedPrefixes(Settings settings) {
+      Setting setting = settings.get("lease-expiry-guard-prefixes");
       List<GuardedPrefix> prefixes = new ArrayList<>();
       for (String text : setting.list()) {
         GuardedPrefix prefix = GuardedPrefix.parse(text);
@@ -393,6 +395,9 @@ public record NodeConfig(
                   + " such as /services/*=50");
         }
         prefixes.add(prefix);
+      }
+      if (settings.get("instance-expiry-guard").isTrue()) {
+        prefixes.addAll(GuardedPrefix.INSTANCES);
       }
       return prefixes.stream().distinct().toList();
     }

@@ -1,8 +1,10 @@
 package io.mooring.config;
 
+import io.mooring.outage.GuardedPrefix;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * A named set of defaults for one use case. Each value applies only if the user does not set that
@@ -11,14 +13,6 @@ import java.util.Map;
 final class Preset {
 
   private static final String REGISTRY = "registry";
-
-  /** Guards the instances and the TTL checks of each service, in every namespace. */
-  private static final List<String> GUARDED_PREFIXES =
-      List.of(
-          "/services/*=50",
-          "/mooring/registry/alive/*=50",
-          "/namespaces/*/services/*=50",
-          "/namespaces/*/mooring/registry/alive/*=50");
 
   private Preset() {}
 
@@ -42,7 +36,10 @@ final class Preset {
     if (settings.get("auto-compaction-mode").text().equalsIgnoreCase("periodic")) {
       values.put("auto-compaction-retention", "72h");
     }
-    values.put("lease-expiry-guard-prefixes", String.join(",", GUARDED_PREFIXES));
+    // As configured prefixes, the default rules also guard the instances of other frameworks.
+    values.put(
+        "lease-expiry-guard-prefixes",
+        GuardedPrefix.INSTANCES.stream().map(GuardedPrefix::text).collect(Collectors.joining(",")));
     values.put("orphaned-control-retention", "7d");
     return values;
   }

@@ -22,7 +22,7 @@ class PresetTest {
     NodeConfig config = read();
     assertThat(config.compaction()).isEqualTo(new Compaction(CompactionMode.OFF, 0, true));
     assertThat(config.catalogue().orphanRetentionNs()).isZero();
-    assertThat(config.limits().guardedPrefixes()).isEmpty();
+    assertThat(config.limits().guardedPrefixes()).isNotEmpty().allMatch(it -> it.instancesOnly());
   }
 
   @Test
@@ -35,6 +35,7 @@ class PresetTest {
       for (String service : List.of("/services/pay/", "/mooring/registry/alive/pay/")) {
         ByteString key = ByteString.copyFromUtf8(root + service + "a/ttl");
         assertThat(config.limits().guardedPrefixes())
+            .filteredOn(prefix -> !prefix.instancesOnly())
             .map(prefix -> prefix.groupOf(key))
             .contains(ByteString.copyFromUtf8(root + service));
       }
@@ -51,6 +52,7 @@ class PresetTest {
             Map.of("ETCD_AUTO_COMPACTION_RETENTION", "0"),
             REGISTRY,
             "--lease-expiry-guard-prefixes=",
+            "--instance-expiry-guard=false",
             "--orphaned-control-retention=1h");
     assertThat(config.compaction().mode()).isEqualTo(CompactionMode.OFF);
     assertThat(config.limits().guardedPrefixes()).isEmpty();

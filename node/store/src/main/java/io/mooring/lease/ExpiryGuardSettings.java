@@ -3,8 +3,8 @@ package io.mooring.lease;
 import io.mooring.outage.OutageHistory;
 
 /**
- * The settings and dependencies of the expiry guard. It is disabled by default, because etcd
- * clients rely on their TTLs.
+ * The settings and dependencies of the expiry guard. By default it covers only registered
+ * instances, because other etcd clients rely on their TTLs.
  *
  * @param percent the percentage of all regularly renewed leases that may expire together; 0 if only
  *     prefixes are guarded

@@ -28,8 +28,8 @@ public interface LeaseKeys {
   /**
    * A summary of one lease's keys.
    *
-   * @param kind {@code LOCK} if any key is a lock, or {@code RELAYED_LEASE} if the lease has keys
-   *     and all of them are of that kind
+   * @param kind {@code LOCK} if any key is a lock, or the kind that all of its keys have, or else
+   *     {@code LEASE}
    * @param shares its keys under the {@linkplain GuardedPrefix guarded prefixes}
    */
   record Summary(DeferralPolicy.Kind kind, List<Share> shares) {}

@@ -13,6 +13,7 @@ import java.util.concurrent.TimeUnit;
  *                  has seen it alive
  *   LOCK           not deferred                        not deferred
  *   LEASE          5 TTLs, up to MAX_DEFERRAL_NS       not deferred
+ *   INSTANCE       5 TTLs, up to MAX_DEFERRAL_NS       not deferred
  *   RELAYED_LEASE  5 TTLs, up to MAX_DEFERRAL_NS       grace period
  *   PROBE          MAX_DEFERRAL_NS                     grace period, if its group is lost and
  *                                                      this leader has not seen it alive
@@ -54,6 +55,8 @@ public final class DeferralPolicy {
      * member.
      */
     LEASE,
+    /** Like {@link #LEASE}, but all of its keys are instances in the registry's own layout. */
+    INSTANCE,
     /**
      * A lease that a member renews on each heartbeat received through another API, such as a TTL
      * check's.

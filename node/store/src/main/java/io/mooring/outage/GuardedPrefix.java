@@ -15,15 +15,28 @@ import org.jspecify.annotations.Nullable;
  * @param eachDirectory whether a wildcard follows each part. A wildcard matches one directory name,
  *     and each match is a separate group
  * @param percent the percentage of a group's keys that may be lost at the same time, from 1 to 99
+ * @param instancesOnly whether it guards only leases that hold nothing but the registry's own
+ *     instances and TTL checks. Other applications may use the same directories
  */
-public record GuardedPrefix(List<ByteString> parts, boolean eachDirectory, int percent) {
+public record GuardedPrefix(
+    List<ByteString> parts, boolean eachDirectory, int percent, boolean instancesOnly) {
+
+  /** The default rules, for the instances and the TTL checks of each service in every namespace. */
+  public static final List<GuardedPrefix> INSTANCES =
+      Stream.of(
+              "/services/*",
+              "/mooring/registry/alive/*",
+              "/namespaces/*/services/*",
+              "/namespaces/*/mooring/registry/alive/*")
+          .map(pattern -> of(pattern, 50, true))
+          .toList();
 
   private static final Pattern TEXT =
       Pattern.compile("(?<pattern>[^*]+(?:(?:\\*/[^*]*)*\\*)?)=(?<percent>[1-9][0-9]?)");
 
   /** Creates a prefix with no wildcard, or with a single one at the end. */
   public GuardedPrefix(ByteString prefix, boolean eachDirectory, int percent) {
-    this(List.of(prefix), eachDirectory, percent);
+    this(List.of(prefix), eachDirectory, percent, false);
   }
 
   /**
@@ -37,11 +50,22 @@ public record GuardedPrefix(List<ByteString> parts, boolean eachDirectory, int p
     if (!found.matches()) {
       return null;
     }
-    String pattern = found.group("pattern");
+    return of(found.group("pattern"), Integer.parseInt(found.group("percent")), false);
+  }
+
+  private static GuardedPrefix of(String pattern, int percent, boolean instancesOnly) {
     return new GuardedPrefix(
         Stream.of(pattern.split("\\*")).map(ByteString::copyFromUtf8).toList(),
         pattern.endsWith("*"),
-        Integer.parseInt(found.group("percent")));
+        percent,
+        instancesOnly);
+  }
+
+  /** Returns the rules for a key. Any configured prefix that matches replaces the default rule. */
+  public static List<GuardedPrefix> matching(List<GuardedPrefix> rules, ByteString key) {
+    List<GuardedPrefix> all = rules.stream().filter(rule -> rule.groupOf(key) != null).toList();
+    List<GuardedPrefix> configured = all.stream().filter(rule -> !rule.instancesOnly).toList();
+    return configured.isEmpty() ? all : configured;
   }
 
   /** Formats this prefix in the syntax that {@link #parse} accepts. */

@@ -1,5 +1,7 @@
 package io.mooring.read;
 
+import static java.util.Objects.requireNonNull;
+
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.storage.Snapshot;
@@ -77,19 +79,28 @@ public final class LeaseKeysReader implements LeaseKeys {
       while (rows.next()) {
         ByteString key = ByteString.copyFrom(LeaseRows.attachedKey(rows.key()));
         kinds.add(key.endsWith(lockSuffix) ? Kind.LOCK : classifier.classify(snapshot, key));
-        for (GuardedPrefix rule : prefixes) {
-          ByteString prefix = rule.groupOf(key);
-          if (prefix != null) {
-            ownKeys.merge(new Group(rule, prefix), 1, Integer::sum);
-          }
+        for (GuardedPrefix rule : GuardedPrefix.matching(prefixes, key)) {
+          ownKeys.merge(new Group(rule, requireNonNull(rule.groupOf(key))), 1, Integer::sum);
         }
       }
+    }
+    if (!holdsOnlyInstances(kinds)) {
+      ownKeys.keySet().removeIf(group -> group.rule().instancesOnly());
     }
     List<Share> shares = new ArrayList<>(ownKeys.size());
     ownKeys.forEach((group, keys) ->
         shares.add(
             new Share(group, keys, groupKeys.computeIfAbsent(group, g -> count(snapshot, g)))));
     return new Summary(kindOf(kinds), List.copyOf(shares));
+  }
+
+  /**
+   * Any unknown key may be a lock in a format of its own, such as Patroni's. A known lock doesn't
+   * stop an instance from counting as lost, because that lease expires on time anyway.
+   */
+  private static boolean holdsOnlyInstances(Set<Kind> keyKinds) {
+    return !keyKinds.contains(Kind.LEASE)
+        && (keyKinds.contains(Kind.INSTANCE) || keyKinds.contains(Kind.RELAYED_LEASE));
   }
 
   private static Kind kindOf(Set<Kind> keyKinds) {

@@ -36,6 +36,8 @@ class ExpiryGuardTest {
   private static final int MIN_LEASES = 10;
   private static final int RETURN_SECONDS = (int) (FailureRatio.RECONNECT_NS / SECOND);
 
+  private static final String DEFAULT = "default";
+
   private static final LongPredicate NONE = upTo(0);
   private static final LongPredicate ONE_SERVICE = upTo(INSTANCES);
   private static final LongPredicate TWO_SERVICES = upTo(2 * INSTANCES);
@@ -57,7 +59,13 @@ class ExpiryGuardTest {
     for (long id = 1; id <= LEASES; id++) {
       attach("/services/s" + (id - 1) / INSTANCES + "/instance-" + id, id);
     }
-    List<GuardedPrefix> prefixes = Stream.ofNullable(GuardedPrefix.parse(rule)).toList();
+    List<GuardedPrefix> prefixes =
+        Stream.of(rule.split(","))
+            .flatMap(text ->
+                text.equals(DEFAULT)
+                    ? GuardedPrefix.INSTANCES.stream()
+                    : Stream.ofNullable(GuardedPrefix.parse(text)))
+            .toList();
     for (int i = 0; i < 2; i++) {
       LeaseWorld.Member member = world.member(LeaseTiming.of(SECOND));
       LeaseKeys keys =
@@ -66,7 +74,10 @@ class ExpiryGuardTest {
               this::offerRead,
               member::view,
               prefixes,
-              (snapshot, leased) -> DeferralPolicy.Kind.LEASE);
+              (snapshot, leased) ->
+                  leased.toStringUtf8().contains("/instance-")
+                      ? DeferralPolicy.Kind.INSTANCE
+                      : DeferralPolicy.Kind.LEASE);
       if (!rule.equals("off")) {
         int percent = prefixes.isEmpty() ? Integer.parseInt(rule) : 0;
         member.expiry.enableGuard(
@@ -127,7 +138,7 @@ class ExpiryGuardTest {
   // What is held.
 
   @ParameterizedTest
-  @ValueSource(strings = {"15", "/services/*=50", "/services/=15"})
+  @ValueSource(strings = {"15", "/services/*=50", "/services/=15", DEFAULT})
   @Covers("P18")
   void noInstanceIsLostWhenManyLoseTheirNetworkForAWhile(String rule) {
     startAndRenew(rule);
@@ -152,6 +163,23 @@ class ExpiryGuardTest {
     startAndRenew(rule);
     run(ONE_SERVICE, ttlSeconds + 1);
     assertThat(world.expired).hasSize(INSTANCES);
+  }
+
+  @Test
+  @Covers({"L10", "L11"})
+  void byDefaultALeaseWithAnyOtherKeyExpiresOnTime() {
+    startAndRenew(DEFAULT);
+    attach("/services/s0/leader", 1);
+    attach("/jobs/leader", 2);
+    run(ONE_SERVICE, ttlSeconds + 1);
+    assertThat(world.expired).containsExactlyInAnyOrder(1L, 2L);
+  }
+
+  @Test
+  void aConfiguredPrefixReplacesTheDefaultThreshold() {
+    startAndRenew("/services/s0/=90," + DEFAULT);
+    run(id -> id > 5 && TWO_SERVICES.test(id), ttlSeconds + 1);
+    assertThat(world.expired).hasSize(INSTANCES - 5).allMatch(ONE_SERVICE::test);
   }
 
   @Test

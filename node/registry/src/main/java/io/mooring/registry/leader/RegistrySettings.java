@@ -10,6 +10,7 @@ import io.mooring.config.catalogue.Source;
 import io.mooring.outage.GuardedPrefix;
 import io.vertx.core.json.JsonObject;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -25,7 +26,7 @@ import java.util.stream.Stream;
  *
  * @param digests the digest of each value, by flag name. Digests are used because some values
  *     contain passwords.
- * @param inUse whether any setting enables a feature that is off by default
+ * @param inUse whether any setting changes how the registry behaves by default
  */
 public record RegistrySettings(Map<String, String> digests, boolean inUse) {
 
@@ -50,9 +51,12 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
             catalogue.probedNetworks().stream()
                 .map(it -> it.address().getHostAddress() + "/" + it.prefixBits())));
     values.put("lease-expiry-guard", Integer.toString(limits.leaseExpiryGuard()));
+    List<GuardedPrefix> rules = limits.guardedPrefixes();
+    String prefixes =
+        joinSorted(rules.stream().filter(it -> !it.instancesOnly()).map(GuardedPrefix::text));
+    values.put("lease-expiry-guard-prefixes", prefixes);
     values.put(
-        "lease-expiry-guard-prefixes",
-        joinSorted(limits.guardedPrefixes().stream().map(GuardedPrefix::text)));
+        "instance-expiry-guard", Boolean.toString(rules.containsAll(GuardedPrefix.INSTANCES)));
     config.dialects().forEach(dialect -> addDialect(values, dialect));
     boolean servesDns = config.dns().listen() != null;
     if (servesDns) {
@@ -66,7 +70,7 @@ public record RegistrySettings(Map<String, String> digests, boolean inUse) {
             || !catalogue.probedNetworks().isEmpty()
             || !catalogue.sources().equals(Source.DEFAULTS)
             || limits.leaseExpiryGuard() > 0
-            || !limits.guardedPrefixes().isEmpty());
+            || !rules.equals(GuardedPrefix.INSTANCES));
   }
 
   private static void addDialect(Map<String, String> values, DialectSettings dialect) {

@@ -30,6 +30,15 @@ class ExpiryGuardIT {
   private static final int LEASES = 1_500;
   private static final int TTL_SECONDS = 20;
 
+  private static final String INSTANCE =
+      """
+      {"endpoints":["http://10.0.0.1:80"],"Addr":"10.0.0.1:80"}\
+      """;
+  private static final String PATRONI_MEMBER =
+      """
+      {"conn_url":"postgres://10.0.0.1:5432/postgres","api_url":"http://10.0.0.1:8008/patroni"}\
+      """;
+
   @TempDir Path temp;
 
   @Test
@@ -62,13 +71,12 @@ class ExpiryGuardIT {
     }
   }
 
-  /** Ten instances are far too few for the share of all leases. */
+  /** The default guard. Ten instances are far too few for the share of all leases. */
   @Test
   @Covers({"P17", "P18", "L11"})
   @Tag("gate")
-  void aSmallServiceIsHeldWhileALockAndAnInstanceOfAnotherOneExpire() {
-    List<Program> programs =
-        Program.mixed("--lease-expiry-guard-prefixes=/services/*=50", Program.STEADY_LEADER);
+  void aSmallServiceIsHeldWhileAllOtherLeasesUnderItsPrefixExpire() {
+    List<Program> programs = Program.mixed(Program.STEADY_LEADER);
     try (ServerCluster cluster = ServerCluster.start(temp, programs)) {
       int leader = cluster.awaitLeader();
       int leaderPort = cluster.clientPorts().get(leader);
@@ -76,10 +84,17 @@ class ExpiryGuardIT {
         LongStream.rangeClosed(1, 10).forEach(id -> register(client, "/services/pay/", id));
         register(client, "/services/search/", 11);
         register(client, "/services/pay/", 12);
+        for (long id = 13; id <= 15; id++) {
+          grant(client, id);
+          put(client, "/services/patroni/members/pg" + id, PATRONI_MEMBER, id);
+          grant(client, id + 3);
+          put(client, "/services/own/" + id, "{\"Addr\":\"10.0.0.1:80\"}", id + 3);
+        }
+        put(client, "/services/patroni/leader", "pg13", 13);
         LockRequest lock =
             LockRequest.newBuilder().setName(ByteString.copyFromUtf8("job")).setLease(12).build();
         client.call("v3lockpb.Lock/Lock", lock, LockResponse.getDefaultInstance()).value();
-        renewRegularly(() -> LongStream.rangeClosed(1, 12).forEach(client::keepAlive));
+        renewRegularly(() -> LongStream.rangeClosed(1, 18).forEach(client::keepAlive));
         cluster.process(leader).awaitOutput(" of 11 keys under /services/pay/ were not renewed");
         Awaitility.await().until(() -> leases(client).stream().allMatch(id -> id <= 10));
         assertThat(leases(client)).hasSize(10);
@@ -103,9 +118,14 @@ class ExpiryGuardIT {
 
   private static void register(RawClient client, String service, long id) {
     grant(client, id);
+    put(client, service + "instance-" + id, INSTANCE, id);
+  }
+
+  private static void put(RawClient client, String key, String value, long id) {
     PutRequest put =
         PutRequest.newBuilder()
-            .setKey(ByteString.copyFromUtf8(service + "instance-" + id))
+            .setKey(ByteString.copyFromUtf8(key))
+            .setValue(ByteString.copyFromUtf8(value))
             .setLease(id)
             .build();
     client.call("etcdserverpb.KV/Put", put, PutResponse.getDefaultInstance()).value();

@@ -27,9 +27,20 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterDriver implements ClusterControl {
 
-  /** Tests need neither durability across power failures nor slow password hashes. */
+  /**
+   * Tests need neither durability across power failures nor slow password hashes. The expiry guard
+   * would mistake an advance of the clock for an outage, and keep the instances that it expires.
+   */
   private static final Map<String, String> DEFAULT_FLAGS =
-      Map.of("storage-engine", "memory", "unsafe-no-fsync", "true", "bcrypt-cost", "4");
+      Map.of(
+          "storage-engine",
+          "memory",
+          "unsafe-no-fsync",
+          "true",
+          "bcrypt-cost",
+          "4",
+          "instance-expiry-guard",
+          "false");
 
   /** The members' clocks count nanoseconds in a long, which overflows after 292 years. */
   private static final Duration MAX_TIME = Duration.ofDays(36_525);
