@@ -61,6 +61,17 @@ public final class ClientBuilder {
     return this;
   }
 
+  /**
+   * Sets whether the client switches to any cluster at a configured endpoint once its own is gone.
+   * The default is false: it switches only to a cluster that has kept one of its members' URLs, as
+   * a restore on the same machines does. Enable this if an endpoint is meant to lead to a standby
+   * cluster, or to a restore at new addresses.
+   */
+  public ClientBuilder followAnyCluster(boolean follow) {
+    settings.followAnyCluster = follow;
+    return this;
+  }
+
   /** Sets the timeout for a call, including all of its retries. The default is 10 s. */
   public ClientBuilder timeout(Duration timeout) {
     settings.timeoutNs = ClientSettings.nanos("the timeout", timeout);

@@ -27,6 +27,7 @@ public final class ClientSettings implements Cloneable {
 
   public List<String> endpoints = List.of();
   public boolean discoverMembers = true;
+  public boolean followAnyCluster;
   public long timeoutNs = TimeUnit.SECONDS.toNanos(10);
   public long failoverTimeoutNs = TimeUnit.SECONDS.toNanos(2);
   public @Nullable String user;

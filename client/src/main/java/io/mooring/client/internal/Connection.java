@@ -119,7 +119,7 @@ final class Connection {
   /**
    * Fetches the {@link #clusterId}. The response to an invalid watch request contains the ID and
    * needs neither credentials nor a leader, so the client can check the cluster before it sends a
-   * write or the password.
+   * write or its token.
    */
   Future<Void> fetchClusterId() {
     Promise<Void> identified = Promise.promise();
@@ -150,6 +150,28 @@ final class Connection {
    */
   long clusterId() {
     return clusterId;
+  }
+
+  /** Makes a single attempt at a call, without a timeout. */
+  <Q extends MessageLite, R extends MessageLite> Future<R> call(
+      Rpc<Q, R> rpc, Q request, String token) {
+    Promise<R> response = Promise.promise();
+    start(
+        rpc,
+        request,
+        token,
+        new Exchange.Observer<>() {
+          @Override
+          public void onMessage(R message) {
+            response.tryComplete(message);
+          }
+
+          @Override
+          public void onEnd(@Nullable Throwable failure, boolean sent) {
+            response.tryFail(failure == null ? closeCause() : failure);
+          }
+        });
+    return response.future();
   }
 
   /**

@@ -1,5 +1,9 @@
 package io.mooring.client.internal;
 
+import io.mooring.api.error.EtcdError;
+import io.mooring.api.etcdserverpb.AuthenticateRequest;
+import io.mooring.api.etcdserverpb.AuthenticateResponse;
+import io.mooring.api.etcdserverpb.MemberListRequest;
 import io.mooring.api.etcdserverpb.MemberListResponse;
 import io.mooring.api.util.ReplicaIds;
 import io.vertx.core.Future;
@@ -29,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  * together spread out.
  *
  * <p>The client stays with the cluster that it first reached. An endpoint may lead to a different
- * cluster by mistake, but also after a restore, which changes the cluster ID. The two cases differ
- * only in whether the original cluster still exists. A configured endpoint of a different cluster
- * is therefore accepted only when every known member is {@linkplain Member#isGone gone}.
+ * cluster by mistake, but also after a restore, which changes the cluster ID. A configured endpoint
+ * of a different cluster is therefore accepted only when every known member is {@linkplain
+ * Member#isGone gone}, and that cluster has {@linkplain ClusterIdentity taken their place}.
  */
 final class ConnectionManager {
 
@@ -70,6 +74,9 @@ final class ConnectionManager {
     long nextDialNs = System.nanoTime();
     boolean dialing;
     boolean triedInRound;
+
+    /** Whether the client has ever used a connection to this endpoint. */
+    boolean used;
 
     /** Whether the endpoint has rejected a call as a learner, and has served none since. */
     boolean learner;
@@ -112,8 +119,7 @@ final class ConnectionManager {
 
   private @Nullable Runnable cancelTimer;
 
-  /** The ID of the client's cluster, or 0 while it is unknown. */
-  private long clusterId;
+  private ClusterIdentity cluster = ClusterIdentity.UNKNOWN;
 
   /**
    * True from the first connection attempt until a member has served a call that needs a leader.
@@ -367,6 +373,7 @@ final class ConnectionManager {
     Connection previous = connection;
     connection = opened;
     connectedMember = member;
+    member.used = true;
     suspected = false;
     stopTimer();
     members.forEach(each -> each.triedInRound = false);
@@ -399,7 +406,7 @@ final class ConnectionManager {
 
   /** Fails if a new connection has reached a cluster that the client must not use. */
   private Future<?> checkCluster(Member member, Connection opened) {
-    if (clusterId == 0 && member.configured) {
+    if (!knowsCluster() && member.configured) {
       return Future.succeededFuture();
     }
     return dialer
@@ -419,38 +426,96 @@ final class ConnectionManager {
           if (member.clusterIdMismatches == 1) {
             member.lastFailure = null; // so that the new cause is logged
           }
-          return member.configured && members.stream().allMatch(Member::isGone)
+          if (!member.configured || !members.stream().allMatch(Member::isGone)) {
+            return rejectCluster(opened, "");
+          }
+          return settings.followAnyCluster
               ? Future.succeededFuture()
-              : Future.failedFuture(new IOException("the member belongs to a different cluster"));
+              : checkReplacement(member, opened);
         });
   }
 
+  /** Fails unless a different cluster has taken the place of the client's. */
+  private Future<Void> checkReplacement(Member member, Connection opened) {
+    return dialer
+        .withTimeout(listMembers(opened), "no response")
+        .transform(listed -> {
+          if (listed.failed()) {
+            return rejectCluster(
+                opened,
+                ", and listing its members to check for a restore failed: "
+                    + listed.cause().getMessage());
+          }
+          return cluster.isReplacedBy(ClusterIdentity.of(listed.result()), member.used)
+              ? Future.succeededFuture()
+              : rejectCluster(
+                  opened,
+                  ", and its members have other addresses, so it is not a restore; correct the"
+                      + " endpoints, or restart the application to use that cluster");
+        });
+  }
+
+  /**
+   * Lists the members, and logs in only if that is required. The client's token is not used,
+   * because its own cluster might accept it from whoever receives it.
+   */
+  private Future<MemberListResponse> listMembers(Connection opened) {
+    MemberListRequest list = MemberListRequest.getDefaultInstance();
+    return opened
+        .call(Rpc.SERIALIZABLE_MEMBER_LIST, list, "")
+        .recover(denied -> {
+          String user = settings.user;
+          if (user == null || !StatusException.is(denied, EtcdError.USER_EMPTY)) {
+            return Future.failedFuture(denied);
+          }
+          AuthenticateRequest login =
+              AuthenticateRequest.newBuilder().setName(user).setPassword(settings.password).build();
+          return opened
+              .call(Rpc.AUTHENTICATE, login, "")
+              .map(AuthenticateResponse::getToken)
+              .compose(token -> opened.call(Rpc.SERIALIZABLE_MEMBER_LIST, list, token));
+        });
+  }
+
+  private Future<Void> rejectCluster(Connection opened, String detail) {
+    return Future.failedFuture(
+        new IOException(
+            "the member belongs to a different cluster (%s instead of %s)%s"
+                .formatted(
+                    Long.toHexString(opened.clusterId()), Long.toHexString(cluster.id()), detail)));
+  }
+
+  /** Returns whether a member list has revealed the ID of the client's cluster. */
+  boolean knowsCluster() {
+    return cluster.id() != 0;
+  }
+
   private boolean isDifferentCluster(Connection opened) {
-    return clusterId != 0 && opened.clusterId() != 0 && opened.clusterId() != clusterId;
+    return knowsCluster() && opened.clusterId() != 0 && opened.clusterId() != cluster.id();
   }
 
   private void adoptCluster(Connection opened) {
     if (isDifferentCluster(opened)) {
       LOG.log(
           System.Logger.Level.WARNING,
-          "cluster %s is unavailable; switching to cluster %s at %s, which may be a restore of it"
+          "cluster %s is unavailable; switching to cluster %s at %s, which has replaced it"
               .formatted(
-                  Long.toHexString(clusterId),
+                  Long.toHexString(cluster.id()),
                   Long.toHexString(opened.clusterId()),
                   opened.endpoint));
-      clusterId = opened.clusterId();
+      // The next member list updates the URLs.
+      cluster =
+          new ClusterIdentity(opened.clusterId(), cluster.routableUrls(), cluster.localUrls());
       endFailover(System.nanoTime());
-    } else if (clusterId == 0 && !settings.discoverMembers && !settings.failFast) {
-      // Calls don't wait for this. With discovery, the member list provides the ID.
-      opened
-          .fetchClusterId()
-          .onSuccess(done -> clusterId = clusterId == 0 ? opened.clusterId() : clusterId);
     }
   }
 
-  /** Replaces the discovered members with those in a member list. */
+  /** Records the cluster's identity and, with discovery, replaces the discovered members. */
   void update(MemberListResponse list, Endpoint source) {
-    clusterId = list.getHeader().getClusterId();
+    cluster = ClusterIdentity.of(list);
+    if (!settings.discoverMembers) {
+      return;
+    }
     List<Endpoint> advertised = advertisedEndpoints(list, source);
     members.removeIf(member -> !member.configured && !advertised.contains(member.endpoint));
     add(advertised, false);

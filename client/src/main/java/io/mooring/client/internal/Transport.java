@@ -3,6 +3,7 @@ package io.mooring.client.internal;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.MemberListRequest;
+import io.mooring.api.etcdserverpb.MemberListResponse;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import io.vertx.core.Context;
@@ -611,12 +612,16 @@ public final class Transport {
       return;
     }
     scheduleSync();
-    var call =
-        Call.of(Rpc.MEMBER_LIST, MemberListRequest.newBuilder().setLinearizable(true).build());
+    listMembers(Rpc.MEMBER_LIST, MemberListRequest.newBuilder().setLinearizable(true).build());
+  }
+
+  private void listMembers(
+      Rpc<MemberListRequest, MemberListResponse> rpc, MemberListRequest request) {
+    var call = Call.of(rpc, request);
     var _ =
         callInternal(call)
             .thenAccept(list -> {
-              if (settings.discoverMembers && call.respondedBy != null) {
+              if (call.respondedBy != null) {
                 connectionManager.update(list, call.respondedBy);
               }
             });
@@ -642,6 +647,9 @@ public final class Transport {
         syncMembers();
       } else if (!settings.failFast) {
         scheduleSync();
+        if (!connectionManager.knowsCluster()) {
+          listMembers(Rpc.SERIALIZABLE_MEMBER_LIST, MemberListRequest.getDefaultInstance());
+        }
       }
     }
 

@@ -36,6 +36,28 @@ class ConnectionManagerTest {
     assertThat(advertisedTo("a:1")).containsExactly("http://a:1");
   }
 
+  private static ClusterIdentity cluster(String peerUrl, String clientUrl) {
+    return ClusterIdentity.of(
+        MemberListResponse.newBuilder()
+            .addMembers(member(1, clientUrl).setName("m1").addPeerURLs(peerUrl))
+            .build());
+  }
+
+  @Test
+  void aReplacementKeepsAUrlThatNamesAHost() {
+    ClusterIdentity own = cluster("http://a:2380", "http://0.0.0.0:2379");
+    assertThat(own.isReplacedBy(cluster("http://a:2380", "http://b:2379"), false)).isTrue();
+    assertThat(own.isReplacedBy(cluster("http://b:2380", "http://0.0.0.0:2379"), true)).isFalse();
+  }
+
+  @Test
+  void aClusterWithOnlyLoopbackUrlsIsReplacedOnlyAtTheSameEndpoint() {
+    ClusterIdentity own = cluster("http://localhost:2380", "http://localhost:2379");
+    assertThat(own.isReplacedBy(own, true)).isTrue();
+    assertThat(own.isReplacedBy(own, false)).isFalse();
+    assertThat(own.isReplacedBy(cluster("http://a:2380", "http://a:2379"), true)).isFalse();
+  }
+
   @Test
   void aClientWithTlsNeverLearnsPlaintext() {
     assertThat(advertisedTo("https://a:2")).containsExactly("https://a:2");

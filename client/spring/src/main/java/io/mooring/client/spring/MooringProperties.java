@@ -19,6 +19,8 @@ import org.springframework.util.StringUtils;
  * @param namespace Namespace in which the application registers, discovers services and reads its
  *     configuration.
  * @param discoverMembers Whether to also use the URLs that the members advertise.
+ * @param followAnyCluster Whether to switch to any cluster at the endpoints once the first one is
+ *     gone, instead of only to a restore at the same addresses.
  * @param timeout Timeout for each call, for registration, and for the first lookup of a service.
  * @param failoverTimeout How long a member may be unresponsive before the client fails over.
  * @param sessionTtl How long an instance stays registered after its application crashes.
@@ -35,6 +37,7 @@ record MooringProperties(
     @DefaultValue("localhost:2379") List<String> endpoints,
     @DefaultValue("default") String namespace,
     @DefaultValue("true") boolean discoverMembers,
+    @DefaultValue("false") boolean followAnyCluster,
     @DefaultValue("10s") Duration timeout,
     @DefaultValue("2s") Duration failoverTimeout,
     @DefaultValue("15s") Duration sessionTtl,
@@ -130,6 +133,7 @@ record MooringProperties(
             .endpoints(endpoints)
             .namespace(namespace)
             .discoverMembers(discoverMembers)
+            .followAnyCluster(followAnyCluster)
             .timeout(timeout)
             .failoverTimeout(failoverTimeout)
             .sessionTtl(sessionTtl);

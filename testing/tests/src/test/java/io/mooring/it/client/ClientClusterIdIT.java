@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The client uses a different cluster only when its own is gone. */
+/** The client uses a different cluster only when that has replaced its own. */
 @Tag("gate")
 class ClientClusterIdIT {
 
@@ -46,13 +46,11 @@ class ClientClusterIdIT {
     running.clear();
   }
 
-  private void serve(String cluster, String clientUrl) {
-    running.add(
-        TestNode.start(
-            directory.resolve(cluster),
-            "memory",
-            "--initial-cluster-token=" + cluster,
-            "--listen-client-urls=" + clientUrl));
+  private void serve(String cluster, String clientUrl, String... moreFlags) {
+    List<String> flags = new ArrayList<>(List.of(moreFlags));
+    flags.add("--initial-cluster-token=" + cluster);
+    flags.add("--listen-client-urls=" + clientUrl);
+    running.add(TestNode.start(directory.resolve(cluster), "memory", flags.toArray(String[]::new)));
   }
 
   private static ClientBuilder builder(String... endpoints) {
@@ -119,15 +117,56 @@ class ClientClusterIdIT {
   }
 
   @Test
-  void aClusterAtAnotherEndpointIsAcceptedAfterALongOutage() {
+  void aClusterAtAnotherEndpointIsAcceptedOnlyOnRequest() {
     serve("own", url);
-    try (MooringClient client =
-        builder(url, otherUrl).failoverTimeout(Duration.ofMillis(250)).build()) {
+    ClientBuilder builder = builder(url, otherUrl).failoverTimeout(Duration.ofMillis(250));
+    try (MooringClient client = builder.build();
+        MooringClient following = builder.followAnyCluster(true).build()) {
+      get(client.lock("/lock").acquire());
+      get(following.lock("/following").acquire());
+      long ownId = get(client.cluster().status(url)).clusterId();
+      stopAll();
+      serve("other", otherUrl);
+
+      assertThat(get(following.execute(Get.prefix("/lock/"))).count()).isZero();
+      long otherId = get(following.cluster().status(otherUrl)).clusterId();
+      String expected =
+          "(%s instead of %s), and its members have"
+              .formatted(Long.toHexString(otherId), Long.toHexString(ownId));
+      until(() -> failure(client).contains(expected));
+    }
+  }
+
+  @Test
+  void withAuthenticationTheClientFollowsARestoreButNotAnUnrelatedCluster() {
+    serveWithUsers("own", "http://192.0.2.1:2379");
+    try (MooringClient client = builder(url).user("root", "secret").build()) {
       get(client.lock("/lock").acquire());
       stopAll();
-      serve("restored", otherUrl);
+      serveWithUsers("restored", "http://192.0.2.1:2379");
+      get(client.put("/k", ""));
 
-      assertThat(get(client.execute(Get.prefix("/lock/"))).count()).isZero();
+      stopAll();
+      serveWithUsers("other", "http://192.0.2.2:2379");
+      until(() -> failure(client).contains("not a restore"));
     }
+  }
+
+  /** Starts a cluster that already requires a login when it first responds at {@link #url}. */
+  private void serveWithUsers(String cluster, String advertisedUrl) {
+    serve(cluster, otherUrl);
+    try (MooringClient admin = builder(otherUrl).build()) {
+      get(admin.auth().addUser("root", "secret"));
+      get(admin.auth().grantRole("root", "root"));
+      get(admin.auth().enable());
+    }
+    stopAll();
+    serve(cluster, url, "--advertise-client-urls=" + advertisedUrl);
+  }
+
+  private static String failure(MooringClient client) {
+    return String.valueOf(
+        assertFails(client.execute(Get.key("/k"), Duration.ofMillis(200)), Reason.UNAVAILABLE)
+            .getMessage());
   }
 }
