@@ -50,9 +50,10 @@ final class Claim {
 
   /**
    * Distinguishes claims on the same session. etcd's key format cannot, because it contains only
-   * the lease ID.
+   * the lease ID. The console recognizes these numbers by their leading digits, and so can tell
+   * them from the 42 in etcd's key for the lock /locks/order/42.
    */
-  private static final AtomicLong SEQUENCE = new AtomicLong();
+  private static final AtomicLong SEQUENCE = new AtomicLong(9_000_000_000_000_000_000L);
 
   /**
    * The extra time that a timed-out request may take to delete its key before it reports the

@@ -5,8 +5,10 @@ import static io.mooring.console.Store.objects;
 import static io.mooring.console.Store.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.mooring.testing.TestNode;
 import io.vertx.core.json.JsonObject;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.AfterAll;
@@ -35,7 +37,7 @@ class LeaseRoutesTest {
     root.grant(0xe, 1000);
     root.put("/locks/job/c", "", 0xc);
     root.put("/locks/job/a", "", 0xa);
-    root.put("/locks/job/7/fffffffffffffffe", "", -2);
+    root.put("/locks/job/9000000000000000007/fffffffffffffffe", "", -2);
     root.put("/vote/b", "north", 0xb);
     root.put("/vote/a", "south", 0xa);
     root.put("/secret/of-another-lease/b", "", 0xa);
@@ -88,13 +90,23 @@ class LeaseRoutesTest {
   }
 
   @Test
-  void aNumberMayBePartOfAName() {
-    assertThat(names(root.all("locks/list", JsonObject.of("numbered", 0))))
-        .containsExactly("/locks/job", "/vote", "/locks/job/7");
-    assertThat(names(root.all("locks/list", JsonObject.of("prefix", bytes("/locks/job/7")))))
-        .containsExactly("/locks/job/7");
+  void aShortNumberIsPartOfTheNameUnlessAskedOtherwise() {
+    byte[] key = "/locks/order/42/a".getBytes(StandardCharsets.UTF_8);
+    assertThat(LockQueues.nameOf(key, 0xa, false))
+        .isEqualTo(ByteString.copyFromUtf8("/locks/order/42"));
+    assertThat(LockQueues.nameOf(key, 0xa, true))
+        .isEqualTo(ByteString.copyFromUtf8("/locks/order"));
     assertThat(names(root.all("locks/list", JsonObject.of("prefix", bytes("/locks/job/")))))
         .containsExactly("/locks/job");
+  }
+
+  @Test
+  void aRequestNamesAnotherUserOnlyToRoot() {
+    JsonObject job = JsonObject.of("name", bytes("/locks/job"));
+    assertThat(objects(root.call("locks/one", job), "requests").getFirst().getMap())
+        .containsEntry("user", "root");
+    assertThat(objects(ann.call("locks/one", job), "requests").getFirst().getMap())
+        .containsEntry("user", null);
   }
 
   @Test

@@ -2,6 +2,7 @@ package io.mooring.console;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import com.google.protobuf.ByteString;
 import io.mooring.api.authpb.Role;
 import io.mooring.api.authpb.User;
 import io.mooring.api.etcdserverpb.Member;
@@ -12,6 +13,7 @@ import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.machine.auth.AuthTable;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
+import io.mooring.machine.mvcc.KeyRange;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.List;
@@ -22,6 +24,8 @@ import java.util.zip.CRC32;
  * few seconds, which also serves as a liveness check of the member.
  */
 final class ConsoleSessionRoutes {
+
+  private static final int MAX_WRITABLE_RANGES = 20;
 
   private final Console.Dependencies dependencies;
 
@@ -57,6 +61,7 @@ final class ConsoleSessionRoutes {
         .put("address", address)
         .put("others", otherConsoles(view))
         .put("permissions", authEnabled ? permissionsHash(view.auth(), caller.user()) : "")
+        .put("writable", authEnabled ? writableRanges(view.auth(), caller.user()) : null)
         .put("root", !authEnabled || Authorizer.isRoot(view.auth(), caller))
         .put(
             "member",
@@ -67,6 +72,20 @@ final class ConsoleSessionRoutes {
                 .put("version", member.ownVersion())
                 .put("learner", view.members().isLearner(member.memberId()))
                 .put("hasLeader", dependencies.consensus().status().leaderId() != 0));
+  }
+
+  /** Lists the first ranges that a user's roles may write, and counts all of them. */
+  private static JsonObject writableRanges(AuthTable auth, String name) {
+    List<KeyRange> ranges = Authorizer.writable(auth, name);
+    JsonArray rows = new JsonArray();
+    for (KeyRange range : ranges.subList(0, Math.min(ranges.size(), MAX_WRITABLE_RANGES))) {
+      byte[] to = range.to();
+      rows.add(
+          new JsonObject()
+              .put("from", KeyRows.base64(ByteString.copyFrom(range.from())))
+              .put("to", to == null ? "" : KeyRows.base64(ByteString.copyFrom(to))));
+    }
+    return new JsonObject().put("rows", rows).put("total", ranges.size());
   }
 
   private String ownName(View view) {

@@ -133,6 +133,7 @@ final class LeaseRoutes {
     }
     return LeasedKeys.describe(
             row(lease, remainingMs), keys, id, MAX_DETAIL_KEYS, MAX_DETAIL_COUNTED_KEYS)
+        .put("user", keys.leaseOwner(id))
         .put("revocable", keys.mayRevoke(id));
   }
 
@@ -145,7 +146,7 @@ final class LeaseRoutes {
 
   private Future<JsonObject> listLocks(ApiCall call) {
     ByteString prefix = call.arguments().bytes("prefix");
-    boolean numbered = call.arguments().number("numbered", 1) != 0;
+    boolean numbered = call.arguments().number("numbered", 0) != 0;
     return withLeaseTimes(
         call.context(),
         keys -> LockQueues.list(keys, prefix, numbered),

@@ -14,13 +14,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reconstructs locks, semaphores and elections, which the store sees only as keys. In etcd's
  * recipe, each request is a key {@code <name>/<lease ID in hex>}, and the keys under {@code
  * <name>/} form a queue ordered by create revision. The Java client inserts a sequence number
- * between the two parts.
+ * between the two parts, which it makes recognizable by counting from 9 * 10^18.
  */
 final class LockQueues {
 
@@ -41,6 +42,11 @@ final class LockQueues {
   /** The maximum number of keys that one response scans to sort its queues. */
   private static final int MAX_SORTED_KEYS = 200_000;
 
+  private static final Pattern SEQUENCE_NUMBER = Pattern.compile("9000000[0-9]{12}");
+
+  /** Java clients before 0.4.0 count from 1, so their numbers look like the end of a name. */
+  private static final Pattern ANY_NUMBER = Pattern.compile("[1-9][0-9]*");
+
   private record Request(ByteString key, long createRevision, long leaseId) {}
 
   private static final Comparator<Request> OLDEST_FIRST =
@@ -52,10 +58,9 @@ final class LockQueues {
   /**
    * Lists the queues under a prefix, longest first.
    *
-   * @param numbered whether a number before the lease ID is the Java client's sequence number
-   *     rather than the last segment of the name, which the keys alone don't reveal. If the prefix
-   *     extends into the number, the number always counts as part of the name, because the queue
-   *     would otherwise list keys outside the prefix.
+   * @param numbered whether to take {@linkplain #ANY_NUMBER any number} before the lease ID for a
+   *     sequence number. If the prefix extends into the number, it still counts as part of the
+   *     name, because the queue would otherwise list keys outside the prefix.
    */
   static JsonObject list(ReadableKeys keys, ByteString prefix, boolean numbered) {
     Map<ByteString, Integer> lengths = new HashMap<>();
@@ -113,8 +118,10 @@ final class LockQueues {
       return null;
     }
     int before = lastSlash(key, end);
-    return ByteString.copyFrom(
-        key, 0, numbered && before > 0 && isSequenceNumber(key, before + 1, end) ? before : end);
+    String segment = new String(key, before + 1, end - before - 1, US_ASCII);
+    boolean isSequenceNumber =
+        before > 0 && (numbered ? ANY_NUMBER : SEQUENCE_NUMBER).matcher(segment).matches();
+    return ByteString.copyFrom(key, 0, isSequenceNumber ? before : end);
   }
 
   private static boolean endsWith(byte[] key, int slash, String text) {
@@ -127,15 +134,6 @@ final class LockQueues {
       at--;
     }
     return at;
-  }
-
-  private static boolean isSequenceNumber(byte[] key, int from, int to) {
-    for (int i = from; i < to; i++) {
-      if (key[i] < '0' || key[i] > '9') {
-        return false;
-      }
-    }
-    return from < to && key[from] != '0';
   }
 
   /**
@@ -177,7 +175,8 @@ final class LockQueues {
     byte[] payload = version == null ? null : version.payload();
     KeyRows.putValuePreview(row, payload == null ? ByteString.EMPTY : keys.valueOf(payload))
         .put("created", Long.toString(request.createRevision))
-        .put("lease", Long.toString(request.leaseId));
+        .put("lease", Long.toString(request.leaseId))
+        .put("user", keys.leaseOwner(request.leaseId));
   }
 
   private static <T> List<T> topN(Iterable<T> all, int count, Comparator<T> order) {

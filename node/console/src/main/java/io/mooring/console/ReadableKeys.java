@@ -11,6 +11,7 @@ import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Authorizer;
 import io.mooring.machine.auth.Caller;
+import io.mooring.machine.lease.Lease;
 import io.mooring.machine.lease.LeaseRows;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.machine.mvcc.KeyRangeSet;
@@ -226,6 +227,16 @@ final class ReadableKeys {
   boolean mayListLeases() {
     return covers(KeyRange.ofPrefix(ByteString.EMPTY))
         || allows(Access.readingKeysOf(view.leases().ids()));
+  }
+
+  /**
+   * Returns the user who granted a lease, or null if this member doesn't know. Only root may list
+   * users, so any other user learns only which leases are its own.
+   */
+  @Nullable String leaseOwner(long leaseId) {
+    Lease lease = view.leases().get(leaseId);
+    String owner = lease == null ? "" : lease.owner();
+    return !owner.isEmpty() && (owner.equals(caller.user()) || isRoot()) ? owner : null;
   }
 
   /** Returns whether the user may call LeaseRevoke on the lease. */

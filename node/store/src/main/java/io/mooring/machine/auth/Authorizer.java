@@ -84,6 +84,11 @@ public final class Authorizer {
         : auth.readable(caller.user()).ranges();
   }
 
+  /** Returns the ranges that a user's roles may write, sorted and disjoint. */
+  public static List<KeyRange> writable(AuthTable auth, String user) {
+    return auth.user(user) == null ? List.of() : auth.writable(user).ranges();
+  }
+
   /**
    * Returns the start of a caller's first readable range after a key that it may not read, or null
    * if there is none. This only lets a scan skip keys, and is no substitute for {@link #check}.

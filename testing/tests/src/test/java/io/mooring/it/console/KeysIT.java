@@ -303,6 +303,7 @@ class KeysIT {
       assertThat(browser.text("main")).contains("keys visible to you").doesNotContain("hidden");
 
       browser.script("location.hash = '#/keys?prefix=/ann/&new=1'");
+      browser.awaitText(".editor-writable", "User ann can write keys under /ann/");
       browser.type("textarea", "private");
       cluster.rpc("auth/user/changepw", JsonObject.of("name", "ann", "password", "ann"));
       browser.find("dialog.again[open]");

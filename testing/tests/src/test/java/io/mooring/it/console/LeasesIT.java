@@ -64,19 +64,19 @@ class LeasesIT {
   }
 
   @Test
-  void aFilterThatEndsInANumberShowsThatLock(Browser browser, ConsoleCluster cluster) {
+  void locksWhoseNamesEndInANumberAreSeparate(Browser browser, ConsoleCluster cluster) {
     long seven = cluster.grant(600);
     long eight = cluster.grant(600);
     cluster.put("/locks/order/7/" + Long.toHexString(seven), "", seven);
     cluster.put("/locks/order/8/" + Long.toHexString(eight), "", eight);
     browser.open(cluster.url(0), "leases?prefix=/locks/order/");
-    browser.awaitText(".queue li:last-child", "Waiting or holding");
-    browser.checkAccessibility();
-    browser.press("Show separately");
-    browser.awaitText(".queue h3", "/locks/order/7", "/locks/order/8");
+    browser.awaitText(".queues", "/locks/order/7", "/locks/order/8");
     assertThat(browser.text(".queues")).doesNotContain("Waiting");
+    browser.checkAccessibility();
+    browser.click(".lease-lists [type=checkbox]");
+    browser.awaitText(".queue li:last-child", "Waiting", Long.toHexString(eight));
 
-    browser.open(cluster.url(0), "leases?prefix=/locks/order/8");
+    browser.open(cluster.url(0), "leases?prefix=/locks/order/8&numbers=requests");
     browser.awaitText(".queue li:first-child", "Holder", Long.toHexString(eight));
     assertThat(browser.text(".queues")).doesNotContain("Waiting");
 

@@ -27,6 +27,8 @@ class Session extends EventTarget {
   address = '';
   /** A hash that changes when the user's permissions do. */
   permissions = '';
+  /** @type {{rows: {from: string, to: string}[], total: number} | null} the first key ranges that the user's roles may write, in base64; an empty `to` has no end */
+  writable = null;
   /** @type {Member | undefined} */
   member;
   /** @type {{name: string, console: string}[]} the other voting members, and the addresses of their consoles */

@@ -19,7 +19,7 @@ function leaseIds(text) {
 
 /**
  * The page of leases, locks and elections. Its link names a `lease`, or a `lock` with its
- * `permits`, or else the key `prefix` of the lists and whether `numbers` are part of names.
+ * `permits`, or else the key `prefix` of the lists and whether all `numbers` count `requests`.
  */
 class LeasesPage extends Page {
   /** Changes some parameters; an empty one is removed. @param {Record<string, string>} change */
@@ -39,13 +39,13 @@ class LeasesPage extends Page {
       return html`${back}${keyed(lock, html`<mc-queue .name=${resolve(lock)} .permits=${permits} @permits=${change}></mc-queue>`)}`;
     }
     const typed = this.params.get('prefix') ?? '';
-    const numbered = this.params.get('numbers') !== 'names';
+    const numbered = this.params.get('numbers') === 'requests';
     const search = searchBox('Key prefix or lease ID', typed, (prefix) => this.#go({ prefix }));
     return html`${pageHeader(TITLE, 'Lock holders, waiters and upcoming lease expirations', search)}
       ${leaseIds(typed).map(
         (id) => html`<p class="lease-offer"><a href=${href('leases', { lease: id })}>Open lease <span class="mono">${id}</span></a>${id === typed ? nothing : ` (decimal ${typed})`}</p>`,
       )}
-      <mc-lease-lists .start=${resolve(typed)} .numbered=${numbered} @numbered=${() => this.#go({ numbers: numbered ? 'names' : '' })}></mc-lease-lists>`;
+      <mc-lease-lists .start=${resolve(typed)} .numbered=${numbered} @numbered=${() => this.#go({ numbers: numbered ? '' : 'requests' })}></mc-lease-lists>`;
   }
 }
 

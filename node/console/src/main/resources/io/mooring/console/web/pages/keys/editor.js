@@ -5,6 +5,7 @@ import { toBase64 } from '../../lib/bytes.js';
 import { drafts } from '../../lib/drafts.js';
 import { Element } from '../../lib/element.js';
 import { href, namespace } from '../../lib/router.js';
+import { session } from '../../lib/session.js';
 import { ask } from '../../ui/dialog.js';
 import { notice, segmented } from '../../ui/parts.js';
 import { warning, write } from '../../ui/write.js';
@@ -13,6 +14,28 @@ import { checkDocument } from './documents.js';
 import { FORMATS, bytesOfEdited, editable, formatOf, indent, jsonProblem } from './formats.js';
 import { keyView, placeOf, resolve, rootFolder, typed } from './names.js';
 import { save } from './store.js';
+
+/** Describes a range of keys as a key or a prefix, if it is one. @param {{from: string, to: string}} range */
+function rangeView(range) {
+  const [from, to] = [atob(range.from), atob(range.to)];
+  const view = (/** @type {string} */ key) => html`<code>${keyView(key, 80)}</code>`;
+  if (!to) return from > '\0' ? html`keys from ${view(from)} onward` : 'all keys';
+  if (to === `${from}\0`) return html`the key ${view(from)}`;
+  const isPrefix = to === from.slice(0, -1) + String.fromCharCode(from.charCodeAt(from.length - 1) + 1);
+  return isPrefix ? html`keys under ${view(from)}` : html`keys from ${view(from)} up to ${view(to)}`;
+}
+
+/** Tells a restricted user where a new key can go. */
+function writableKeys() {
+  const { root, user, writable } = session;
+  if (root || !writable) return nothing;
+  const further = writable.total - writable.rows.length;
+  return html`<p class="muted editor-writable">
+    ${writable.total
+      ? html`User ${user} can write ${writable.rows.map((range, i) => html`${i ? ', ' : ''}${rangeView(range)}`)}${further ? `, and ${further} more ranges` : ''}.`
+      : `User ${user} does not have permission to write any key.`}
+  </p>`;
+}
 
 /** @typedef {import('./store.js').Entry} Entry */
 /** @typedef {import('./formats.js').Format} Format */
@@ -93,7 +116,8 @@ class Editor extends Element {
               ?readonly=${this.busy} @input=${this.#typeName} />
             ${rootFolder() ? html`<span class="muted">Stored as ${keyView(resolve(name), 200)}</span>` : nothing}
             <span class="muted">Enter an arbitrary byte as \\xNN, and a backslash as \\\\.</span>
-          </label>`}
+          </label>
+          ${writableKeys()}`}
       <div class="spread">
         ${segmented('Format', FORMATS, format, (to) => this.#convert(/** @type {Format} */ (to)))}
         <div class="row">

@@ -12,7 +12,7 @@ import { write } from '../../ui/write.js';
 import { keyLink } from '../keys/names.js';
 import { expiry, timed } from './parts.js';
 
-/** @typedef {import('./parts.js').Lease & {revocable: boolean, at: number}} Details */
+/** @typedef {import('./parts.js').Lease & {user: string | null, revocable: boolean, at: number}} Details */
 
 /** @param {import('./parts.js').Lease} lease */
 const keyCount = (lease) => `${lease.more ? 'more than ' : ''}${plural(lease.count, 'key')}`;
@@ -67,6 +67,7 @@ class LeaseDetails extends Element {
         <div><dt>Expires in</dt><dd>${expiry(lease, lease.at)}</dd></div>
         <div><dt>Granted TTL</dt><dd>${duration(lease.ttl ?? 0)}</dd></div>
         <div><dt>Attached</dt><dd>${keyCount(lease)}</dd></div>
+        ${lease.user ? html`<div><dt>Granted by</dt><dd>${lease.user}</dd></div>` : nothing}
         <div><dt>Decimal ID</dt><dd>${lease.lease}</dd></div>
       </dl>
       ${lease.count === 0

@@ -8,7 +8,7 @@ import { card, empty, notice, stat, table } from '../../ui/parts.js';
 import { show } from '../../ui/stale.js';
 import { keyLink, rootFolder } from '../keys/names.js';
 import { expiry, leaseLink, timed } from './parts.js';
-import { isAmbiguous, queueSummary } from './queue.js';
+import { queueSummary } from './queue.js';
 
 /** @typedef {import('./parts.js').Lease} Lease */
 /** @typedef {{total: number, incomplete: boolean, at: number}} Listing */
@@ -34,7 +34,7 @@ class LeaseLists extends Element {
   constructor() {
     super();
     this.start = '';
-    this.numbered = true;
+    this.numbered = false;
   }
 
   firstUpdated() {
@@ -79,15 +79,14 @@ class LeaseLists extends Element {
   #content({ leases, queues }) {
     const times = leases.rows.flatMap((lease) => lease.remainingMs ?? []);
     const untimed = leases.rows.length > 0 && times.length === 0;
-    const unsure = queues.rows.some(isAmbiguous);
     const next = times.length ? html`<mc-countdown .until=${leases.at + Math.min(...times)}></mc-countdown>` : '–';
     return html`
       ${untimed ? notice('warn', 'Lease expiry times are unavailable', 'Only the leader tracks them, and it has not responded. Leases are sorted by ID instead.') : nothing}
       <div class="stats">
         ${stat('Leases', total(leases), leases.all ? 'In the cluster' : this.start ? `With keys ${this.start === rootFolder() ? 'in this namespace' : 'under this prefix'}` : 'With keys visible to you')}
         ${stat('Next expiry', next, 'Unless renewed')}
-        ${stat('Locks and elections', total(queues), unsure ? 'More if names end in a number' : 'Currently held')}
-        ${stat('Waiting', count(queues.waiting), unsure ? 'Fewer if names end in a number' : 'Across all queues')}
+        ${stat('Locks and elections', total(queues), 'Currently held')}
+        ${stat('Waiting', count(queues.waiting), 'Across all queues')}
       </div>
       <div class="lease-lists">
         ${card({ title: 'Locks and elections', hint: 'Longest queue first', flush: true }, this.#queues(queues))}
@@ -101,7 +100,7 @@ class LeaseLists extends Element {
     if (queues.rows.length === 0) {
       return this.#none('lock', 'locks or elections', 'They appear here when a client acquires a lock or campaigns in an election.');
     }
-    const ambiguous = queues.rows.some((queue) => queue.requests.some((request) => /.\/[1-9]\d*\/[^/]+$/s.test(atob(request.key))));
+    const ambiguous = queues.rows.some((queue) => queue.requests.some((request) => /.\/[1-9]\d{0,17}\/[^/]+$/s.test(atob(request.key))));
     const inFilter = (/** @type {string} */ name) =>
       /.\/[1-9]\d*$/s.test(name) && name.lastIndexOf('/') + 1 < this.start.length;
     const named =
@@ -116,13 +115,13 @@ class LeaseLists extends Element {
             client’s request number, remove it to see the whole queue.
           </p>`
         : nothing}
-      ${(ambiguous && !named) || !this.numbered
+      ${ambiguous || this.numbered
         ? html`<div class="list-end">
             <label class="row check">
-              <input type="checkbox" .checked=${!this.numbered} @change=${() => this.dispatchEvent(new Event('numbered'))} />
-              Lock names end in a number
+              <input type="checkbox" .checked=${this.numbered} @change=${() => this.dispatchEvent(new Event('numbered'))} />
+              Requests come from older Java clients
             </label>
-            <p class="muted">Otherwise the 7 in <code>/locks/a/7/…</code> is treated as the Java client's request number for the lock <code>/locks/a</code>.</p>
+            <p class="muted">A Java client before 0.4.0 waits for the lock <code>/locks/a</code> with a key such as <code>/locks/a/7/…</code>, which otherwise appears as the holder of <code>/locks/a/7</code>.</p>
           </div>`
         : nothing}`;
   }

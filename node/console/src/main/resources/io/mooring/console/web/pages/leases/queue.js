@@ -10,7 +10,7 @@ import { keyLink, keyView, namespaceFor, typed } from '../keys/names.js';
 import { preview } from '../keys/value.js';
 import { expiry, leaseLink, timed } from './parts.js';
 
-/** @typedef {import('./parts.js').Timed & import('../keys/store.js').Preview & {key: string, created: string}} Request */
+/** @typedef {import('./parts.js').Timed & import('../keys/store.js').Preview & {key: string, created: string, user: string | null}} Request */
 /** @typedef {{name: string, length: number, partial: boolean, requests: Request[]}} Queue the oldest request is first */
 
 /** Candidates put a value into their keys; a request for a lock has none. @param {Queue} queue */
@@ -19,42 +19,10 @@ const isElection = (queue) => queue.requests.some((request) => request.size);
 /** @param {Queue} queue */
 const kindBadge = (queue) => (isElection(queue) ? badge('Election', 'accent') : badge('Lock', 'info'));
 
-/**
- * Returns the number before the lease in a request's key, such as the 42 in /locks/order/42/LEASE.
- * @param {Queue} queue
- * @param {Request} request
- */
-const numberOf = (queue, request) => /^\/([1-9]\d*)\/[^/]+$/.exec(atob(request.key).slice(atob(queue.name).length))?.[1];
-
-/**
- * Whether the keys may also be those of one lock per number, each with a holder. Nothing in the store
- * tells such a name from the Java client's request number.
- * @param {Queue} queue
- */
-export function isAmbiguous(queue) {
-  const numbers = new Set(queue.requests.map((request) => numberOf(queue, request)));
-  return numbers.size > 1 && !numbers.has(undefined);
-}
-
-/** Offers the other reading of an ambiguous queue. @param {Queue} queue */
-function separately(queue) {
-  const name = atob(queue.name);
-  const link = href('leases', { ...namespaceFor(name), prefix: typed(`${name}/`), numbers: 'names' });
-  return html`<p class="queue-more muted">
-    This is one queue if the Java client uses the name ${keyView(name, 80)}. If your names end in a number, as in
-    ${keyView(`${name}/${numberOf(queue, queue.requests[0])}`, 80)}, each has its own holder. <a href=${link}>Show separately</a>
-  </p>`;
-}
-
 /** @param {Queue} queue @param {number} index @param {number} permits */
 function place(queue, index, permits) {
   if (queue.partial) return html`<span class="turn">Position unknown</span>`;
-  if (index >= permits) {
-    const number = numberOf(queue, queue.requests[index]);
-    const mayHold = permits === 1 && isAmbiguous(queue) && queue.requests.findIndex((request) => numberOf(queue, request) === number) === index;
-    const state = mayHold ? `Waiting or ${isElection(queue) ? 'leading' : 'holding'}` : 'Waiting';
-    return html`<span class="turn"><span class="turn-number num">${index - permits + 1}</span> ${state}</span>`;
-  }
+  if (index >= permits) return html`<span class="turn"><span class="turn-number num">${index - permits + 1}</span> Waiting</span>`;
   return isElection(queue)
     ? html`<span class="turn holds">${icon('crown')} Leader</span>`
     : html`<span class="turn holds">${icon('lock')} Holder</span>`;
@@ -75,13 +43,12 @@ export function queueSummary(queue, at) {
         (request, i) =>
           html`<li>
             ${place(queue, i, 1)}
-            <span class="queue-who">${request.size ? preview(request) : leaseLink(request)}</span>
+            <span class="queue-who">${request.size ? preview(request) : html`${request.user ? `${request.user} · ` : nothing}${leaseLink(request)}`}</span>
             ${expiry(request, at)}
           </li>`,
       )}
     </ol>
-    ${further > 0 ? html`<a class="queue-more" href=${link}>${count(further)} more</a>` : nothing}
-    ${isAmbiguous(queue) ? separately(queue) : nothing}
+    ${further > 0 ? html`<a class="queue-more" href=${link}>${count(further)} more waiting</a>` : nothing}
   </li>`;
 }
 
@@ -140,6 +107,7 @@ class QueueDetails extends Element {
     const columns = [
       { title: 'Position', cell: (request) => place(queue, queue.requests.indexOf(request), this.permits) },
       ...(isElection(queue) ? [{ title: 'Candidate', cell: preview }] : []),
+      ...(queue.requests.some(({ user }) => user) ? [{ title: 'User', cell: (/** @type {Request} */ { user }) => user ?? 'Unknown' }] : []),
       { title: 'Lease', cell: leaseLink, optional: isElection(queue) },
       { title: 'Key', cell: (request) => keyLink(atob(request.key), { below: `${this.name}/` }), wide: true, optional: true },
       { title: 'Token', cell: (request) => request.created, numeric: true, optional: true },
@@ -148,10 +116,9 @@ class QueueDetails extends Element {
     return html`${queue.partial ? html`<div class="place-body">${partial}</div>` : nothing}
       ${table({ label: 'Requests', columns, rows: queue.requests, key: (/** @type {Request} */ request) => request.key })}
       <p class="list-end muted">
-        ${further > 0 ? `${count(further)} more are not shown.` : nothing} The fencing token is the revision at which a request was created.
+        ${further > 0 ? `${count(further)} more are waiting.` : nothing} The fencing token is the revision at which a request was created.
         Revoking a lease removes its requests.
-      </p>
-      ${this.permits === 1 && isAmbiguous(queue) ? html`<div class="list-end">${separately(queue)}</div>` : nothing}`;
+      </p>`;
   }
 }
 
