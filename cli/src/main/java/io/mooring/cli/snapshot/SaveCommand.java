@@ -113,7 +113,7 @@ final class SaveCommand implements Command {
           makeRoom);
     }
     // A load balancer may have routed the download to a different member than the chosen one.
-    boolean lagging = intoDirectory && verify(file).revision() < source.revision();
+    boolean lagging = intoDirectory && verify(file) < source.revision();
     if (!source.upToDate() || lagging) {
       invocation
           .err()
@@ -127,13 +127,13 @@ final class SaveCommand implements Command {
   }
 
   /**
-   * Verifies the saved file. A corrupt file is renamed, so that it does not count as a backup
-   * later.
+   * Verifies the saved file, and returns its store's revision. A corrupt file is renamed, so that
+   * it does not count as a backup later.
    */
-  private static BackupStatus verify(Path file) {
+  private static long verify(Path file) {
     try {
       BackupFile.checkHash(file, BackupFile.digest(file));
-      return BackupStatus.read(file);
+      return BackupStatus.readStoreRevision(file);
     } catch (IOException e) {
       Path quarantined = file.resolveSibling(file.getFileName() + ".damaged");
       Path reportedPath = file.toFile().renameTo(quarantined.toFile()) ? quarantined : file;

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.cli.Terminal;
+import io.mooring.client.BlockingClient;
+import io.mooring.client.Delete;
+import io.mooring.client.MooringClient;
 import io.mooring.testing.TestCluster;
 import io.vertx.core.Vertx;
 import io.vertx.core.net.NetClient;
@@ -104,6 +107,24 @@ class SaveCommandTest {
   }
 
   @Test
+  void theBackupOfAnEmptyStoreIsNotStale() throws IOException {
+    cluster.start("a");
+    save(1, 1);
+    save(2, 1);
+    assertThat(terminal.err()).doesNotContain("may be stale");
+    assertThat(names()).singleElement().asString().contains("T020000Z");
+
+    try (MooringClient client = MooringClient.connect("127.0.0.1:" + cluster.clientPort("a"))) {
+      BlockingClient store = client.blocking();
+      store.put("k", "");
+      store.compact(store.execute(Delete.key("k")).revision());
+    }
+    save(3, 1);
+    assertThat(terminal.err()).doesNotContain("may be stale");
+    assertThat(names()).singleElement().asString().contains("T030000Z");
+  }
+
+  @Test
   void thePartOfAKilledSaveIsDeletedButNotThatOfARunningOne() throws IOException {
     cluster.start("a");
     Path killed =
@@ -148,24 +169,28 @@ class SaveCommandTest {
       terminal.output("snapshot save --keep 1", backups.toString());
 
       assertThat(terminal.err()).contains("may be stale");
-      assertThat(names()).hasSize(2);
+      assertThat(names())
+          .as("both are named after the revision that the leader confirmed")
+          .hasSize(2)
+          .allMatch(name -> name.endsWith("-r2.db"));
     } finally {
       vertx.close().await();
     }
   }
 
   /**
-   * Starts a balancer that leads its first connection to one port, and all later ones to another.
+   * Starts a balancer that leads the two connections on which the command checks the member (its
+   * status, and a read) to one port, and the download to another.
    */
   private static int balancer(Vertx vertx, int firstPort, int laterPort) {
-    AtomicInteger nextPort = new AtomicInteger(firstPort);
+    AtomicInteger connections = new AtomicInteger();
     NetClient toMembers = vertx.createNetClient();
     return vertx
         .createNetServer()
         .connectHandler(client -> {
           client.pause();
           toMembers
-              .connect(nextPort.getAndSet(laterPort), "127.0.0.1")
+              .connect(connections.incrementAndGet() <= 2 ? firstPort : laterPort, "127.0.0.1")
               .onSuccess(member -> {
                 client.pipeTo(member);
                 member.pipeTo(client);

@@ -13,7 +13,7 @@ import java.util.zip.CRC32C;
  * The status of a backup, with the same values as {@code etcdutl snapshot status}.
  *
  * @param hash the CRC-32C of all bucket names, keys and values, in order
- * @param revision the latest revision
+ * @param revision the revision of the last stored change, or 0 if there is none
  * @param totalKey the number of keys that exist at that revision. It is computed without tracking
  *     individual keys, so it may be slightly low if etcd was removing compacted revisions when the
  *     backup was taken
@@ -50,6 +50,18 @@ public record BackupStatus(int hash, long revision, long totalKey, long totalSiz
           count.liveKeys,
           database.byteCount(),
           metadata.storageVersion());
+    }
+  }
+
+  /**
+   * Returns the revision that the store had when a backup was taken, validating the whole file in
+   * the process. It exceeds the {@link #revision} of the last stored change if the store has never
+   * been written to, or if a compaction has removed that change.
+   */
+  public static long readStoreRevision(Path file) throws IOException {
+    long lastChange = read(file).revision;
+    try (BoltReader database = BoltReader.open(file)) {
+      return Math.max(1, Math.max(lastChange, BackupMetadata.read(database).compactRevision()));
     }
   }
 
