@@ -76,9 +76,8 @@ record AttemptFailure(
     if (cause instanceof MessageSizeOverflowException) {
       return new Classification(Remedy.NONE, Reason.LIMIT_EXCEEDED, true);
     }
-    // Only HTTP/2's REFUSED_STREAM maps to this error, so nothing was processed.
-    if (cause instanceof GrpcErrorException reset && reset.error() == GrpcError.UNAVAILABLE) {
-      return Classification.notApplied(Remedy.OTHER_MEMBER);
+    if (isRefusedStream(cause)) {
+      return Classification.unknown(Remedy.OTHER_MEMBER); // it may come from a proxy
     }
     return Classification.unknown(Remedy.RETRY);
   }
@@ -143,6 +142,11 @@ record AttemptFailure(
       case TOO_MANY_LARGE_REQUESTS, TOO_MANY_REPLY_BYTES, TOO_MANY_WATCHERS, WRITE_RATE_EXCEEDED ->
           Classification.notApplied(Remedy.RETRY_WITHIN_BUDGET);
     };
+  }
+
+  static boolean isRefusedStream(Throwable cause) {
+    // Only HTTP/2's REFUSED_STREAM maps to this error.
+    return cause instanceof GrpcErrorException reset && reset.error() == GrpcError.UNAVAILABLE;
   }
 
   static boolean isReplicaFull(Throwable cause) {

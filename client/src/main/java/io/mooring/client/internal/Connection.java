@@ -6,8 +6,10 @@ import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.health.HealthCheckRequest;
+import io.mooring.api.util.DirectConnection;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import io.vertx.core.http.Http2Settings;
 import io.vertx.core.http.HttpClientConnection;
 import io.vertx.grpc.client.GrpcClient;
 import java.io.IOException;
@@ -109,6 +111,12 @@ final class Connection {
 
   Future<Void> closed() {
     return closed.future();
+  }
+
+  /** Returns whether the other end is known to be a member, and not an HTTP/2 proxy. */
+  boolean isDirect() {
+    return http.remoteSettings() instanceof Http2Settings remote
+        && remote.get(DirectConnection.SETTING) != null;
   }
 
   /** Returns why the connection closed, as far as is known. */

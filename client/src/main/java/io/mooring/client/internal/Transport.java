@@ -481,6 +481,14 @@ public final class Transport {
             /* mayBeApplied= */ false);
       }
     }
+    if (AttemptFailure.isRefusedStream(cause) && connection.isDirect()) {
+      return new AttemptFailure(
+          connection.endpoint,
+          cause,
+          AttemptFailure.Remedy.OTHER_MEMBER,
+          Reason.UNAVAILABLE,
+          /* mayBeApplied= */ false);
+    }
     return AttemptFailure.of(connection.endpoint, cause, sent);
   }
 

@@ -1,5 +1,6 @@
 package io.mooring.net.http;
 
+import io.mooring.api.util.DirectConnection;
 import io.mooring.base.Limits;
 import io.mooring.base.Resources;
 import io.mooring.net.tls.TlsSupport;
@@ -60,7 +61,8 @@ public record ClientListener(
             new Http2Settings()
                 .setMaxConcurrentStreams(maxConcurrentStreams)
                 .setInitialWindowSize(streamWindowBytes)
-                .setMaxHeaderListSize(Limits.HEADERS_BYTES))
+                .setMaxHeaderListSize(Limits.HEADERS_BYTES)
+                .set(DirectConnection.SETTING, 1))
         .setHttp2ConnectionWindowSize(CONNECTION_WINDOW_BYTES)
         .setHttp2RstFloodMaxRstFramePerWindow(NO_RESET_LIMIT);
     return tls == null || acceptsPlaintext ? options : tls.enableTls(options);

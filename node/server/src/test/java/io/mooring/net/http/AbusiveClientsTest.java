@@ -13,6 +13,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.testing.Covers;
+import io.mooring.api.util.DirectConnection;
 import io.mooring.base.MemoryLedger;
 import io.mooring.base.MemoryUse;
 import io.mooring.eventloop.ClientShares;
@@ -23,6 +24,7 @@ import io.vertx.core.Promise;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.SocketException;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -282,7 +284,12 @@ class AbusiveClientsTest {
       Awaitility.await().until(() -> wire.openStreams() == MAX_STREAMS);
       int refused = second.open("KV/Put");
       second.send();
-      RawHttp2.Frame answer;
+      RawHttp2.Frame answer = second.read();
+      assertThat(answer.type()).isEqualTo(Http2Bytes.SETTINGS);
+      assertThat(answer.payload())
+          .as("the setting that lets the Java client trust REFUSED_STREAM")
+          .containsSequence(
+              ByteBuffer.allocate(6).putShort((short) DirectConnection.SETTING).putInt(1).array());
       do {
         answer = second.read();
       } while (answer.type() != Http2Bytes.RST_STREAM);
