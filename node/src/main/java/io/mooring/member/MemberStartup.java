@@ -9,7 +9,6 @@ import io.mooring.audit.AuditFile;
 import io.mooring.audit.Auditor;
 import io.mooring.auth.JwtKeys;
 import io.mooring.auth.Logins;
-import io.mooring.base.Limits;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.MemoryUse;
 import io.mooring.base.OpenFiles;
@@ -385,7 +384,7 @@ final class MemberStartup {
   private long reservedFiles() {
     // Two stores are open while a snapshot is being loaded, and peers can request probes too.
     return 2L * opened.storage.maxEngineFiles()
-        + (servesDns() ? Limits.DNS_CONNECTIONS + Limits.DNS_ADDRESSES : 0)
+        + DnsServer.reservedFiles(config.dns().listen())
         + (config.catalogue().probedNetworks().isEmpty() ? 0 : 2 * OpenFiles.MAX_PROBES);
   }
 

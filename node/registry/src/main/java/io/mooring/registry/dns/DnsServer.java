@@ -130,6 +130,20 @@ public final class DnsServer implements AutoCloseable {
     return server;
   }
 
+  /**
+   * Returns how many file descriptors a server may open after it has started. Only a wildcard
+   * listener opens {@link AddressSockets}.
+   *
+   * @param listen null if DNS is disabled
+   */
+  public static int reservedFiles(@Nullable InetSocketAddress listen) {
+    if (listen == null) {
+      return 0;
+    }
+    return Limits.DNS_CONNECTIONS
+        + (listen.getAddress().isAnyLocalAddress() ? Limits.DNS_ADDRESSES : 0);
+  }
+
   private void listen(DnsSettings settings, MemoryAccount connectionMemory, String threadName) {
     Responder responder = new Responder(settings, zone, meter);
     TcpConnections connections = new TcpConnections(connectionMemory, meter);

@@ -54,6 +54,14 @@ class AddressSocketsTest {
   }
 
   @Test
+  void onlyAWildcardListenerReservesDescriptorsForThem() {
+    assertThat(DnsServer.reservedFiles(new InetSocketAddress("127.0.0.1", 53)))
+        .isEqualTo(Limits.DNS_CONNECTIONS);
+    assertThat(DnsServer.reservedFiles(new InetSocketAddress("0.0.0.0", 53)))
+        .isEqualTo(Limits.DNS_CONNECTIONS + Limits.DNS_ADDRESSES);
+  }
+
+  @Test
   void followsAddressesThatAppearAndDisappear() throws IOException {
     scan(List.of(loopback(2)));
     assertThat(responder(2)).isEqualTo(loopback(2));
