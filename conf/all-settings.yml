@@ -62,7 +62,7 @@
 # What a member without data does. new: bootstrap a cluster. existing: join after member add. join: join a cluster or replace a lost member automatically; only mooring init bootstraps. auto: like join, but also bootstrap automatically.
 #initial-cluster-state: new
 
-# Token from which the cluster and member IDs are derived. With initial-cluster-state join or auto it also admits new members. It always admits read replicas, so keep it secret. The default admits only those on the same host or with a peer certificate.
+# Token from which the cluster and member IDs are derived. With initial-cluster-state join or auto it also admits new members. It always admits read replicas, so keep it secret. The default admits members and replicas only from the same host or with a peer certificate.
 #initial-cluster-token: etcd-cluster
 
 # Serve clients from a copy of the data, without becoming a member. Requires the members' initial-cluster and initial-cluster-token, and uses no peer URLs of its own.

@@ -16,6 +16,9 @@ x-cluster: &cluster
   MOORING_INITIAL_CLUSTER: m1=http://m1:2380,m2=http://m2:2380,m3=http://m3:2380
   # A member whose volume was removed joins again by itself.
   MOORING_INITIAL_CLUSTER_STATE: auto
+  # Admits new members, which the default token does not. Set a secret one before you publish the
+  # peer ports or attach other containers to this network.
+  MOORING_INITIAL_CLUSTER_TOKEN: ${MOORING_INITIAL_CLUSTER_TOKEN:-mooring-compose}
   MOORING_PRESET: registry
   # For 10,000 instances; see docs/reference/sizing.md.
   MOORING_JAVA_OPTS: -Xmx1g

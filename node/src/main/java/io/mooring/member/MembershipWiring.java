@@ -12,7 +12,6 @@ import io.mooring.member.bootstrap.PeerUrls;
 import io.mooring.member.datadir.KnownClusterFile;
 import io.mooring.membership.ClusterAnnouncer;
 import io.mooring.membership.JoinService;
-import io.mooring.membership.JoiningMember;
 import io.mooring.membership.LeaderDecision;
 import io.mooring.membership.LearnerPromotion;
 import io.mooring.peer.JoiningMemberNetwork;
@@ -36,7 +35,7 @@ final class MembershipWiring {
         new LeaderDecision.LeaderSettings(
             core.opened.info.clusterId(),
             config.cluster().joinsAutomatically(),
-            JoiningMember.tokenDigest(config.cluster().token()),
+            config.cluster().token(),
             config.rules().maxLearners()),
         core.raft(),
         core.raft().links(),

@@ -226,8 +226,8 @@ public final class FlagCatalogue {
         ReplicaAdmission.DEFAULT_TOKEN,
         "Token from which the cluster and member IDs are derived. With initial-cluster-state join"
             + " or auto it also admits new members. It always admits read replicas, so keep it"
-            + " secret. The default admits only those on the same host or with a peer"
-            + " certificate.");
+            + " secret. The default admits members and replicas only from the same host or with a"
+            + " peer certificate.");
     addFlag(
         "read-replica",
         Kind.SWITCH,

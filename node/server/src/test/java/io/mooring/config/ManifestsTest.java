@@ -129,6 +129,9 @@ class ManifestsTest {
           .forEach((key, value) -> settings.put(key, String.valueOf(value)));
       assertThat(settings).containsEntry("MOORING_NAME", name);
       NodeConfig config = assertCluster(settings, 3);
+      assertThat(config.cluster().token())
+          .as("the default token would not let a member rejoin")
+          .isNotEqualTo("etcd-cluster");
       targets.add(name + ":" + config.urls().listenMetrics().get(0).getPort());
       assertThat(map(compose, "volumes")).containsKey(name);
     }

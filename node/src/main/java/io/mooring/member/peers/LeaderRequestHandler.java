@@ -111,7 +111,7 @@ public final class LeaderRequestHandler {
         tls != null
             && urls.stream()
                 .allMatch(url -> MemberUrl.isSecure(url) && Connector.hasCertificateFor(tls, url));
-    return leader.joinService.join(request, hasPeerCertificate, call.deadlineNs());
+    return leader.joinService.join(request, hasPeerCertificate, call.isLocal(), call.deadlineNs());
   }
 
   private static Future<JoinResponse> joinFailure(String text) {

@@ -115,13 +115,14 @@ public final class JoinService {
 
   /** Serves {@link LeaderDecision#join}. The future never fails. */
   public Future<JoinResponse> join(
-      JoinRequest request, boolean hasPeerCertificate, long deadlineNs) {
+      JoinRequest request, boolean hasPeerCertificate, boolean isLocal, long deadlineNs) {
     return serve(
-            facts -> LeaderDecision.join(settings, facts, request, hasPeerCertificate, null),
+            facts ->
+                LeaderDecision.join(settings, facts, request, hasPeerCertificate, isLocal, null),
             deadlineNs)
         .compose(step ->
             step instanceof Probe probe
-                ? probeAndJoin(probe, request, hasPeerCertificate, deadlineNs)
+                ? probeAndJoin(probe, request, hasPeerCertificate, isLocal, deadlineNs)
                 : Future.succeededFuture(step))
         .map(JoinService::toResponse);
   }
@@ -137,7 +138,11 @@ public final class JoinService {
    * so that a member with an unreachable URL cannot block them.
    */
   private Future<Step> probeAndJoin(
-      Probe probe, JoinRequest request, boolean hasPeerCertificate, long deadlineNs) {
+      Probe probe,
+      JoinRequest request,
+      boolean hasPeerCertificate,
+      boolean isLocal,
+      long deadlineNs) {
     long joiningMemberId = request.getMember().getID();
     Map<String, ClusterDescription> probed = new TreeMap<>();
     List<Future<ClusterDescription>> calls =
@@ -150,7 +155,9 @@ public final class JoinService {
     return Future.join(calls)
         .transform(all ->
             serve(
-                facts -> LeaderDecision.join(settings, facts, request, hasPeerCertificate, probed),
+                facts ->
+                    LeaderDecision.join(
+                        settings, facts, request, hasPeerCertificate, isLocal, probed),
                 deadlineNs));
   }
 

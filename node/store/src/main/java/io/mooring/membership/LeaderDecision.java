@@ -1,6 +1,5 @@
 package io.mooring.membership;
 
-import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.AddMember;
 import io.mooring.api.internalpb.ClusterDescription;
@@ -64,10 +63,9 @@ public final class LeaderDecision {
    * The leader's settings.
    *
    * @param auto whether it runs with initial-cluster-state auto or join
-   * @param tokenDigest see {@link JoiningMember#tokenDigest}
+   * @param token initial-cluster-token
    */
-  public record LeaderSettings(
-      long clusterId, boolean auto, ByteString tokenDigest, int maxLearners) {}
+  public record LeaderSettings(long clusterId, boolean auto, String token, int maxLearners) {}
 
   /**
    * What the leader knows.
@@ -85,6 +83,7 @@ public final class LeaderDecision {
    *
    * @param hasPeerCertificate whether it presented a peer certificate for the hosts of all its peer
    *     URLs
+   * @param isLocal whether it connects from the leader's host
    * @param probed the responses to a {@link Probe} by peer URL, omitting unresponsive URLs; null if
    *     there has been no probe yet
    */
@@ -93,8 +92,9 @@ public final class LeaderDecision {
       Facts facts,
       JoinRequest request,
       boolean hasPeerCertificate,
+      boolean isLocal,
       @Nullable Map<String, ClusterDescription> probed) {
-    String unauthorized = checkAuthorized(settings, facts, request, hasPeerCertificate);
+    String unauthorized = checkAuthorized(settings, facts, request, hasPeerCertificate, isLocal);
     if (unauthorized != null) {
       return new Reject(unauthorized);
     }
@@ -176,14 +176,18 @@ public final class LeaderDecision {
 
   /** Returns why the caller is not authorized to receive the cluster's data, or null if it is. */
   private static @Nullable String checkAuthorized(
-      LeaderSettings settings, Facts facts, JoinRequest request, boolean hasPeerCertificate) {
+      LeaderSettings settings,
+      Facts facts,
+      JoinRequest request,
+      boolean hasPeerCertificate,
+      boolean isLocal) {
     if (request.getClusterId() != settings.clusterId) {
       return "the leader belongs to a different cluster";
     }
     if (!settings.auto) {
       return NOT_AUTO;
     }
-    if (!request.getTokenDigest().equals(settings.tokenDigest)) {
+    if (!request.getTokenDigest().equals(JoiningMember.tokenDigest(settings.token))) {
       return "the leader has a different initial-cluster-token";
     }
     if (facts.authEnabled && !hasPeerCertificate) {
@@ -191,7 +195,8 @@ public final class LeaderDecision {
           + " certificate for its host; alternatively, add it manually with member add"
           + " --learner";
     }
-    return null;
+    return ReplicaAdmission.checkPublicToken(
+        settings.token, "new member", hasPeerCertificate, isLocal);
   }
 
   /** Returns how the joining member conflicts with the existing members, or null if it does not. */

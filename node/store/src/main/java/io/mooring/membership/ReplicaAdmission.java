@@ -49,10 +49,9 @@ public record ReplicaAdmission(
               + " (peer-client-cert-auth), or an initial-cluster-token of at least %s characters")
           .formatted(MIN_SECRET_LENGTH);
     }
-    if (!isLocal && !hasPeerCertificate && (token.isBlank() || token.equals(DEFAULT_TOKEN))) {
-      return "the default initial-cluster-token is public, so it admits no read replica from"
-          + " another host; set a secret token on the members and replicas, or use peer"
-          + " certificates";
+    String unproven = checkPublicToken(token, "read replica", hasPeerCertificate, isLocal);
+    if (unproven != null) {
+      return unproven;
     }
     if (replica.getHeapBytes() < HEAP_TOLERANCE * smallestHeapBytes) {
       return ("its usable heap of %s MiB is too small to apply the largest delete that the"
@@ -64,5 +63,19 @@ public record ReplicaAdmission(
       return "the cluster has reached its limit of " + Limits.READ_REPLICAS + " read replicas";
     }
     return null;
+  }
+
+  /**
+   * Returns why a matching token is not enough to admit a read replica or a joining member, or null
+   * if it is.
+   */
+  static @Nullable String checkPublicToken(
+      String token, String applicant, boolean hasPeerCertificate, boolean isLocal) {
+    if (isLocal || hasPeerCertificate || !(token.isBlank() || token.equals(DEFAULT_TOKEN))) {
+      return null;
+    }
+    return ("the default initial-cluster-token is public, so it admits no %s from another host; set"
+            + " a secret token on all members and replicas, or use peer certificates")
+        .formatted(applicant);
   }
 }

@@ -28,8 +28,7 @@ class LeaderDecisionTest {
   private static final long CLUSTER = 7;
   private static final long NEW_ID = MemberIds.automatic(1);
   private static final long EARLIER_ID = MemberIds.automatic(2);
-  private static final LeaderSettings RULES =
-      new LeaderSettings(CLUSTER, true, JoiningMember.tokenDigest("token"), 1);
+  private static final LeaderSettings RULES = new LeaderSettings(CLUSTER, true, "token", 1);
 
   private MemberTable members =
       MemberTable.EMPTY.with(voter(1, "a")).with(voter(2, "b")).with(voter(3, "c"));
@@ -48,7 +47,7 @@ class LeaderDecisionTest {
     return JoinRequest.newBuilder()
         .setClusterId(CLUSTER)
         .setMember(member)
-        .setTokenDigest(RULES.tokenDigest())
+        .setTokenDigest(JoiningMember.tokenDigest(RULES.token()))
         .build();
   }
 
@@ -61,7 +60,7 @@ class LeaderDecisionTest {
   }
 
   private Step join(Member newcomer, @Nullable Map<String, ClusterDescription> probed) {
-    return LeaderDecision.join(RULES, facts(false), request(newcomer), false, probed);
+    return LeaderDecision.join(RULES, facts(false), request(newcomer), false, false, probed);
   }
 
   private static ClusterDescription answerOf(Member newcomer) {
@@ -146,16 +145,35 @@ class LeaderDecisionTest {
   @Test
   void joiningNeedsAutoTheTokenAndWithUsersACertificate() {
     JoinRequest request = request(voter(NEW_ID, "d"));
-    LeaderSettings manual = new LeaderSettings(CLUSTER, false, RULES.tokenDigest(), 1);
-    assertRefused(LeaderDecision.join(manual, facts(false), request, true, null), "auto");
+    LeaderSettings manual = new LeaderSettings(CLUSTER, false, RULES.token(), 1);
+    assertRefused(LeaderDecision.join(manual, facts(false), request, true, false, null), "auto");
     JoinRequest noToken = request.toBuilder().clearTokenDigest().build();
-    assertRefused(LeaderDecision.join(RULES, facts(false), noToken, true, null), "token");
+    assertRefused(LeaderDecision.join(RULES, facts(false), noToken, true, false, null), "token");
     JoinRequest elsewhere = request.toBuilder().setClusterId(CLUSTER + 1).build();
     assertRefused(
-        LeaderDecision.join(RULES, facts(false), elsewhere, true, null), "a different cluster");
+        LeaderDecision.join(RULES, facts(false), elsewhere, true, false, null),
+        "a different cluster");
     assertRefused(
-        LeaderDecision.join(RULES, facts(true), request, false, null), "authentication is enabled");
-    assertThat(LeaderDecision.join(RULES, facts(true), request, true, null))
+        LeaderDecision.join(RULES, facts(true), request, false, false, null),
+        "authentication is enabled");
+    assertThat(LeaderDecision.join(RULES, facts(true), request, true, false, null))
         .isInstanceOf(Change.class);
+  }
+
+  @Test
+  void aPublicTokenAdmitsOnlyALocalMemberOrOneWithACertificate() {
+    for (String token : List.of("etcd-cluster", "")) {
+      LeaderSettings open = new LeaderSettings(CLUSTER, true, token, 1);
+      JoinRequest request =
+          request(voter(NEW_ID, "d")).toBuilder()
+              .setTokenDigest(JoiningMember.tokenDigest(token))
+              .build();
+      assertRefused(
+          LeaderDecision.join(open, facts(false), request, false, false, null), "another host");
+      assertThat(LeaderDecision.join(open, facts(false), request, false, true, null))
+          .isInstanceOf(LeaderDecision.Change.class);
+      assertThat(LeaderDecision.join(open, facts(false), request, true, false, null))
+          .isInstanceOf(LeaderDecision.Change.class);
+    }
   }
 }

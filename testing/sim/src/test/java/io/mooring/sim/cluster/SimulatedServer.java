@@ -293,8 +293,7 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
         new JoinService(
             incarnation.peerLoop,
             member.id,
-            new LeaderDecision.LeaderSettings(
-                disk.clusterId, flags.state() != State.NEW, JoiningMember.tokenDigest(TOKEN), 1),
+            new LeaderDecision.LeaderSettings(disk.clusterId, flags.state() != State.NEW, TOKEN, 1),
             incarnation.raft,
             new Links(incarnation),
             id -> world.member(id) != null && world.network.isReceivingSnapshot(memberOf(id)),
@@ -402,7 +401,8 @@ final class SimulatedServer implements ClusterSearch.Calls, DirectoryGuard.Liste
         Objects.requireNonNull(search).loop,
         to,
         timeoutNs,
-        other -> other.asLeader((joinService, endNs) -> joinService.join(request, false, endNs)));
+        other ->
+            other.asLeader((joinService, endNs) -> joinService.join(request, false, false, endNs)));
   }
 
   // Requests and events from other servers.
