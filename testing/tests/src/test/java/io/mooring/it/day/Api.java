@@ -125,6 +125,7 @@ enum Api {
       JsonClient http = day.http(ownUrl(day, member) + "/eureka/apps/" + service);
       JsonObject instance =
           JsonObject.of("app", service, "instanceId", "i" + port, "hostName", HOST, "ipAddr", HOST)
+              .put("vipAddress", service.replace("-canary", ""))
               .put("status", "UP")
               .put("port", JsonObject.of("$", port, "@enabled", "true"))
               .put("dataCenterInfo", JsonObject.of("name", "MyOwn"))

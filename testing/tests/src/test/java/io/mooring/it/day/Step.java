@@ -5,6 +5,7 @@ import static io.mooring.it.day.Day.LEADER;
 import static io.mooring.it.day.Day.REMOTE;
 import static io.mooring.it.day.Day.VOTERS;
 import static io.mooring.it.day.Day.await;
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assertions.assertAll;
@@ -20,6 +21,7 @@ import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Op;
 import io.mooring.client.Put;
+import io.mooring.client.ServiceInstance;
 import io.mooring.client.Txn;
 import io.mooring.client.Watch;
 import io.mooring.client.WatchEvent;
@@ -28,6 +30,15 @@ import io.mooring.it.day.Api.Instance;
 import io.mooring.it.day.Condition.Operation;
 import io.mooring.testing.CatalogueClient;
 import io.mooring.testing.JsonClient;
+import io.vertx.core.json.JsonArray;
+import io.vertx.core.json.JsonObject;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.net.Socket;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -259,6 +270,98 @@ enum Step {
         assertThat(day.mooring(day.endpoints(), "quota")).contains("namespace team");
       }
       day.mooring(day.endpoints(), "quota delete -n team");
+    }
+  },
+
+  /** A Eureka service and its canary share a VIP, under which callers find both. */
+  SHARE_A_VIP {
+    @Override
+    void run(Day day) {
+      if (!day.serves(Api.EUREKA)) {
+        return;
+      }
+      List<Instance> instances =
+          List.of(
+              register(day, Api.EUREKA, FOLLOWER, "shop", ALL_DAY),
+              register(day, Api.EUREKA, REMOTE, "shop-canary", ALL_DAY));
+      JsonClient http = day.http(Api.EUREKA.ownUrl(day, LEADER));
+      await("the VIP's instances")
+          .until(
+              () -> Api.send(http, "GET /eureka/vips/shop", ""),
+              list -> instances.stream().allMatch(it -> list.contains("\"i" + it.port() + "\"")));
+      instances.forEach(instance -> instance.deregister().run());
+    }
+  },
+
+  /** Only one Consul instance states a weight. Consul and Java clients see the same ratio. */
+  WEIGH_INSTANCES {
+    @Override
+    void run(Day day) {
+      if (!day.serves(Api.CONSUL)) {
+        return;
+      }
+      JsonClient http = day.http(Api.CONSUL.ownUrl(day, FOLLOWER) + "/v1/");
+      Instance plain = register(day, Api.CONSUL, FOLLOWER, "search", ALL_DAY);
+      JsonObject large =
+          JsonObject.of("Name", "search", "ID", "large", "Address", "127.0.0.1")
+              .put("Port", day.nextInstancePort())
+              .put("Weights", JsonObject.of("Passing", 10, "Warning", 1));
+      Api.send(http, "PUT agent/service/register", large.encode());
+      assertThat(day.store(REMOTE).instances("search"))
+          .map(ServiceInstance::weight)
+          .containsExactlyInAnyOrder(1, 10);
+      assertThat(Api.objects(new JsonArray(Api.send(http, "GET catalog/service/search", ""))))
+          .map(entry -> entry.getJsonObject("ServiceWeights").getInteger("Passing"))
+          .containsExactlyInAnyOrder(1, 10);
+      plain.deregister().run();
+      Api.send(http, "PUT agent/service/deregister/large", "");
+    }
+  },
+
+  /** A browser can use localhost, and other clients any name, despite the DNS rebinding check. */
+  USE_HOST_NAMES {
+    @Override
+    void run(Day day) throws IOException {
+      if (day.isUnder(Condition.MUTUAL_TLS)) {
+        return; // the certificate decides which names work
+      }
+      String browser = "User-Agent: Mozilla/5.0\r\nAccept-Language: en\r\n";
+      assertThat(statusLine(day, "localhost", browser)).contains(" 200 ");
+      assertThat(statusLine(day, "127.0.0.1", browser)).contains(" 200 ");
+      assertThat(statusLine(day, "mooring.example", "User-Agent: curl/8\r\n")).contains(" 200 ");
+      assertThat(statusLine(day, "mooring.example", browser)).contains(" 421 ");
+    }
+
+    // Uses a socket, because the JDK's HTTP client doesn't let its caller set the host name.
+    private String statusLine(Day day, String host, String headers) throws IOException {
+      int port = URI.create(day.url(REMOTE)).getPort();
+      String request = "GET /version HTTP/1.1\r\nHost: " + host + ":" + port + "\r\n" + headers;
+      try (Socket socket = new Socket("127.0.0.1", port)) {
+        socket.getOutputStream().write((request + "\r\n").getBytes(US_ASCII));
+        return new BufferedReader(new InputStreamReader(socket.getInputStream(), US_ASCII))
+            .readLine();
+      }
+    }
+  },
+
+  /** An etcd file is valid among the variables of a Kubernetes Service, until a key is mistyped. */
+  CHECK_SETTINGS {
+    @Override
+    void run(Day day) throws IOException {
+      Path file = day.file("etcd.yml");
+      String settings = "name: a\nenable-v2: false\ndata-dir: " + day.file("data") + "\n";
+      Terminal terminal =
+          new Terminal()
+              .environment(
+                  Map.of(
+                      "MOORING_SERVICE_HOST", "127.0.0.1",
+                      "MOORING_PORT", "tcp://127.0.0.1:2379",
+                      "ETCD_PORT_2379_TCP_PORT", "2379"));
+      Files.writeString(file, settings);
+      terminal.output("config check --config-file", file.toString());
+      Files.writeString(file, settings.replace("data-dir", "datadir"));
+      assertThatThrownBy(() -> terminal.run("config check --config-file", file.toString()))
+          .hasMessageContaining("did you mean data-dir?");
     }
   },
 
