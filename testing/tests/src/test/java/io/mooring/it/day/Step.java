@@ -258,6 +258,7 @@ enum Step {
     void run(Day day) {
       String root = "/namespaces/team/";
       day.mooring(day.endpoints(), "quota set -n team --keys 1");
+      day.mooring(day.endpoints(), "quota set -n team /second --writes 100"); // lifts no limit
       for (int member : VOTERS) {
         BlockingClient store = day.store(member);
         assertThat(store.get(root + "first")).isEmpty(); // waits for the previous delete
@@ -270,6 +271,7 @@ enum Step {
         assertThat(day.mooring(day.endpoints(), "quota")).contains("namespace team");
       }
       day.mooring(day.endpoints(), "quota delete -n team");
+      day.mooring(day.endpoints(), "quota delete -n team /second");
     }
   },
 
@@ -430,7 +432,7 @@ enum Step {
     }
   },
 
-  /** The nightly job compares the members, saves a backup and reclaims disk space. */
+  /** The nightly job compares the members, saves and tests a backup, and reclaims disk space. */
   MAINTAIN {
     @Override
     void run(Day day) {
@@ -439,7 +441,9 @@ enum Step {
       options.removeIf(option -> option.startsWith("--command-timeout")); // a backup has none
       options.add(day.file("backup").toString());
       new Terminal().output("snapshot save", options);
-      assertThat(day.file("backup")).isNotEmptyFile();
+      Terminal restore = new Terminal();
+      restore.output("snapshot restore", day.file("backup").toString(), "--storage-engine=memory", "--data-dir=" + day.file("drill"));
+      assertThat(restore.err()).contains("the store resumes at revision");
       Terminal defrag = new Terminal();
       int exitCode = defrag.run("defrag --cluster", day.options(day.endpoints()));
       assertThat(defrag.out()).contains(VOTERS.stream().map(day::advertisedUrl).toList());
