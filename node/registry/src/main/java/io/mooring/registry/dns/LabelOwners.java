@@ -1,6 +1,5 @@
 package io.mooring.registry.dns;
 
-import java.util.function.Predicate;
 import io.mooring.base.Check;
 import io.mooring.base.StartupException;
 import io.mooring.catalogue.Namespace;
@@ -10,6 +9,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -138,7 +138,8 @@ final class LabelOwners {
     }
     Candidate strongest = all.first();
     if (strongest.claim == Claim.DERIVED
-        && hasVanished.test(new ServiceName(strongest.service.namespace(), label.split("\\.", 2)[0]))) {
+        && hasVanished.test(
+            new ServiceName(strongest.service.namespace(), label.split("\\.", 2)[0]))) {
       return null;
     }
     Candidate next = all.size() == 1 ? null : all.higher(strongest);

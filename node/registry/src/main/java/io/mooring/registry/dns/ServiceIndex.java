@@ -1,6 +1,5 @@
 package io.mooring.registry.dns;
 
-import io.mooring.catalogue.ServiceProblem;
 import io.mooring.base.BoundedCache;
 import io.mooring.catalogue.CatalogueCursor;
 import io.mooring.catalogue.CatalogueReader;
@@ -9,6 +8,7 @@ import io.mooring.catalogue.Change;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.ServiceName;
+import io.mooring.catalogue.ServiceProblem;
 import io.mooring.config.DnsSettings;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -78,7 +78,8 @@ final class ServiceIndex {
       return null;
     }
     catchUp(view);
-    ServiceName name = owners.resolve(label, other -> ServiceProblem.hasVanished(view, other, catalogue.unixMs()));
+    ServiceName name =
+        owners.resolve(label, other -> ServiceProblem.hasVanished(view, other, catalogue.unixMs()));
     return name != null && presentServices.contains(name) ? view.service(name) : null;
   }
 

@@ -442,7 +442,11 @@ enum Step {
       options.add(day.file("backup").toString());
       new Terminal().output("snapshot save", options);
       Terminal restore = new Terminal();
-      restore.output("snapshot restore", day.file("backup").toString(), "--storage-engine=memory", "--data-dir=" + day.file("drill"));
+      restore.output(
+          "snapshot restore",
+          day.file("backup").toString(),
+          "--storage-engine=memory",
+          "--data-dir=" + day.file("drill"));
       assertThat(restore.err()).contains("the store resumes at revision");
       Terminal defrag = new Terminal();
       int exitCode = defrag.run("defrag --cluster", day.options(day.endpoints()));
