@@ -24,6 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RevisionGaps(List<Gap> gaps) {
 
+  /** The gaps of a store that has never skipped a revision. */
   public static final RevisionGaps NONE = new RevisionGaps(List.of());
 
   private static final int GAP_BYTES = 2 * Long.BYTES;
@@ -64,6 +65,7 @@ public record RevisionGaps(List<Gap> gaps) {
     return new RevisionGaps(List.copyOf(gaps));
   }
 
+  /** Returns the row that stores these gaps. */
   public byte[] encode() {
     ByteBuffer row = ByteBuffer.allocate(gaps.size() * GAP_BYTES);
     gaps.forEach(gap -> row.putLong(gap.after).putLong(gap.resumed));

@@ -76,7 +76,8 @@ final class StoreReplicator {
     long sourceRevision = currentRevision(source);
     if (targetRevision > sourceRevision) {
       throw new StartupException(
-          "the target (revision %s) is ahead of the source (revision %s). %s of this source, and restore it with --bump-revision 0"
+          ("the target (revision %s) is ahead of the source (revision %s). %s of this source,"
+                  + " and restore it with --bump-revision 0")
               .formatted(targetRevision, sourceRevision, ImportCommand.START_OVER));
     }
     if (confirmedRevision < 0) {

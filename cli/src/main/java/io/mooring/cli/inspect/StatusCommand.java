@@ -45,10 +45,10 @@ import picocli.CommandLine;
       "Show the role, version, revision, size and storage engine of each member.",
       "",
       "Queries the given endpoints, then the remaining members at their client URLs. The summary"
-          + " shows how much of the quota is used, how much history is retained, the health warnings, and how many member"
-          + " failures the cluster can tolerate. Exits with 1 if any member is unreachable, has no"
-          + " leader, has an active alarm, or rejects the writes of a namespace or user that has used"
-          + " up its share.",
+          + " shows how much of the quota is used, how much history is retained, the health"
+          + " warnings, and how many member failures the cluster can tolerate. Exits with 1 if any"
+          + " member is unreachable, has no leader, has an active alarm, or has the share-reached"
+          + " warning.",
       "",
       "Read replicas are listed separately, with their lag in Raft entries. They affect the exit"
           + " status only if they are among the given endpoints."
@@ -121,8 +121,8 @@ public final class StatusCommand extends ClientCommand {
         .forEach(report ->
             problems.add(
                 report.url
-                    + ": a namespace or user has used up its share, and its writes are rejected; run"
-                    + " mooring quota, or see the server log"));
+                    + ": a namespace or user has used up its share, and its writes are rejected;"
+                    + " run mooring quota, or see the server log"));
     reports.removeAll(replicaEndpoints);
     TextTable table =
         new TextTable(

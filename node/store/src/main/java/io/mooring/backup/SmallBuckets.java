@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *                    consistent_index, term ->  numbers: the last applied entry
  *                    finishedCompactRev     ->  revision, encoded as in the "key" bucket
  *                    scheduledCompactRev    ->  the same
- *                    mooringRevisionGaps    ->  see RevisionGaps; only if there are any. etcd ignores it
+ *                    mooringRevisionGaps    ->  RevisionGaps, if any; etcd ignores it
  * </pre>
  *
  * <p>A backup contains neither a cluster version nor a storage version, because etcd rejects a

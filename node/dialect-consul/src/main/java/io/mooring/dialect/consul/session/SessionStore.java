@@ -1,8 +1,7 @@
 package io.mooring.dialect.consul.session;
 
+import io.mooring.dialect.DialectLimits;
 import io.mooring.api.error.Code;
-import io.mooring.base.Budget;
-import io.mooring.base.Budget.Priority;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Consistency;
 import io.mooring.catalogue.store.Keys;
@@ -46,9 +45,6 @@ public final class SessionStore {
 
   /** Maximum number of locks released per step. */
   static final int LOCKS_PER_STEP = 32;
-
-  /** Holders with few sessions may exceed a session limit by 1/8. */
-  private static final int ROOM_DIVISOR = 8;
 
   /** Limits a page to 1 MiB of maximum-size sessions. */
   private static final int SESSIONS_PER_PAGE = 256;
@@ -111,9 +107,7 @@ public final class SessionStore {
    */
   private void requireRoom(
       ConsulSession.Owner owner, String scope, int limit, long count, long held) {
-    long largest = ConsulLimits.NAMESPACE_SESSIONS;
-    Budget budget = Budget.of(limit).sharedAbove(limit / ROOM_DIVISOR, largest);
-    if (!budget.admits(count, Math.min(held, largest), 1, Priority.ORDINARY)) {
+    if (!DialectLimits.admitsOneMore(limit, count, held, ConsulLimits.NAMESPACE_SESSIONS)) {
       String reason =
           "session limit reached: this " + scope + " already has " + limit + " sessions";
       registry.reportShareReached("Consul namespace " + owner.namespace() + ": " + reason);
