@@ -2,6 +2,8 @@ package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.mooring.testing.MetricsPage;
+import io.mooring.member.bootstrap.RevisionBump;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.testing.Covers;
 import io.mooring.testing.TestCluster;
@@ -29,6 +31,21 @@ class ForceNewClusterTest {
   @AfterEach
   void stop() {
     cluster.close();
+  }
+
+  @Test
+  @Covers("M17")
+  void aNewMemberGetsTheRevisionGapFromASnapshotEvenIfNoMemberWasRemoved() {
+    cluster.found("a");
+    cluster.put("a", "old");
+    cluster.stop("a");
+    cluster.start("a", FORCE);
+    cluster.join("new", false, "a");
+    cluster.put("new", "later");
+
+    assertThat(cluster.status("new").getHeader().getRevision()).isGreaterThan(RevisionBump.DEFAULT);
+    assertThat(MetricsPage.get(cluster.clientPort("new"), "/metrics"))
+        .containsPattern("etcd_network_snapshot_receive_success\\S* 1");
   }
 
   /** The former cluster still runs, and tells the member that it was removed. */

@@ -3,6 +3,7 @@ package io.mooring.cli.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.mooring.api.testing.Covers;
 import io.mooring.backup.BackupStatus;
 import io.mooring.cli.Terminal;
 import io.mooring.client.BlockingClient;
@@ -26,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /** A restore or recovery reuses no revision, and keeps the history that it has. */
 @Tag("gate")
+@Covers("M17")
 class LostRevisionsTest {
 
   private static final Instant NOW = Instant.parse("2028-01-01T00:00:00Z");
