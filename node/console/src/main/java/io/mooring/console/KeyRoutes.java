@@ -1,5 +1,6 @@
 package io.mooring.console;
 
+import io.vertx.core.json.JsonArray;
 import com.google.protobuf.ByteString;
 import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.machine.mvcc.KeyRange;
@@ -100,6 +101,16 @@ final class KeyRoutes {
         keys ->
             work.apply(keys)
                 .put("revision", Long.toString(keys.newestRevision()))
-                .put("oldest", Long.toString(keys.oldestRevision())));
+                .put("oldest", Long.toString(keys.oldestRevision()))
+                .put("gaps", gapsOf(keys)));
+  }
+
+  /** Lists the skipped revisions within the history, as pairs of the revisions around each gap. */
+  private static JsonArray gapsOf(ReadableKeys keys) {
+    return new JsonArray(
+        keys.gaps().gaps().stream()
+            .filter(gap -> gap.after() >= keys.oldestRevision())
+            .map(gap -> JsonArray.of(gap.after(), gap.resumed()))
+            .toList());
   }
 }

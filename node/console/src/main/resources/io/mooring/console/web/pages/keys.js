@@ -30,7 +30,7 @@ class KeysPage extends Page {
 
   constructor() {
     super();
-    /** The revisions that can be read. @type {{oldest: string, newest: string} | null} */
+    /** The revisions that can be read. @type {{oldest: string, newest: string, gaps: number[][]} | null} */
     this.span = null;
     /** Moves when a key of the selection has changed. */
     this.changed = 0;
@@ -75,7 +75,7 @@ class KeysPage extends Page {
     const page = await post('keys/changes', { after: this.#after }, { signal: this.signal });
     const opening = this.span === null;
     if (page.revision !== this.span?.newest || page.oldest !== this.span?.oldest) {
-      this.span = { oldest: page.oldest, newest: page.revision };
+      this.span = { oldest: page.oldest, newest: page.revision, gaps: page.gaps };
     }
     this.#after = page.revision;
     if ((opening || this.#revision) && !recovering) return;
@@ -168,7 +168,14 @@ class KeysPage extends Page {
 
   /** @param {string} revision */
   #revisionBar(revision) {
-    const { oldest, newest } = this.span ?? { oldest: revision, newest: revision };
+    const { oldest, newest, gaps } = this.span ?? { oldest: revision, newest: revision, gaps: [] };
+    // The slider leaves out the revisions that a restore or recovery has skipped.
+    const position = (/** @type {string} */ at) =>
+      String(gaps.reduce((sum, [after, resumed]) => sum - Math.max(0, Math.min(Number(at), resumed) - after - 1), Number(at)));
+    const slide = (/** @type {Event} */ event) => {
+      const { valueAsNumber } = /** @type {HTMLInputElement} */ (event.target);
+      this.#goSoon({ rev: String(gaps.reduce((at, [after, resumed]) => (at > after ? at + resumed - after - 1 : at), valueAsNumber)) });
+    };
     const move = (/** @type {Event} */ event) => {
       const { value } = /** @type {HTMLInputElement} */ (event.target);
       if (/^[1-9]\d*$/.test(value)) this.#goSoon({ rev: value });
@@ -180,7 +187,7 @@ class KeysPage extends Page {
       </label>
       <div class="row revision-slider">
         <span class="num">${oldest === '1' ? oldest : `${oldest} (compacted)`}</span>
-        ${keyed(Boolean(this.span), html`<input type="range" aria-label="Revision" min=${oldest} max=${newest} .value=${revision} @input=${move} />`)}
+        ${keyed(Boolean(this.span), html`<input type="range" aria-label="Revision" min=${oldest} max=${position(newest)} .value=${position(revision)} @input=${slide} />`)}
         <span class="num">${newest}</span>
       </div>
       <button class="small" @click=${() => this.#go({ rev: '' })}>Back to latest</button>
