@@ -355,25 +355,33 @@ class QuotaCommandTest {
     store.put("/namespaces/default/stray", "1");
     store.put("/namespaces/test/stray", "1");
     terminal.output(command);
-    assertThat(fillInTwoSteps(i -> "/plain/" + i))
+    assertThat(fillInTwoSteps(i -> "/plain/" + i, 60))
         .hasMessageContaining(
             keepsRoom ? "the store for namespace default" : "database space exceeded");
+  }
+
+  @Test
+  void recordsThatBelongToNoNamespaceReduceTheShares() {
+    start("memory", "--quota-backend-bytes=4MiB");
+    store.put(PAY + "services/s/i", "");
+    store.put("/mooring/consul/filler", "x".repeat(700_000));
+    assertThat(fillInTwoSteps(i -> "/plain/" + i, 40)).hasMessageContaining("the store for namespace default");
   }
 
   @Test
   void aHotLoopUnderASizeLimitCannotFillTheStoreWithHistory() {
     start("memory", "--quota-backend-bytes=4MiB", KEEP_HISTORY);
     terminal.output("quota set /registry/events/ --bytes 1MiB");
-    assertThat(fillInTwoSteps(_ -> "/registry/events/hot"))
+    assertThat(fillInTwoSteps(_ -> "/registry/events/hot", 60))
         .hasMessageContaining("the store for prefix /registry/events/");
     store.put("/registry/pods/a", "x".repeat(100_000));
     assertThat(terminal.output("alarm list")).isEmpty();
   }
 
   /** Fills a 4 MiB store, but lets the member measure it once it is more than half full. */
-  private Throwable fillInTwoSteps(IntFunction<String> keys) {
+  private Throwable fillInTwoSteps(IntFunction<String> keys, int firstPuts) {
     IntConsumer write = i -> store.put(keys.apply(i), "x".repeat(50_000));
-    assertThat(repeatUntilRejected(60, write)).isNull();
+    assertThat(repeatUntilRejected(firstPuts, write)).isNull();
     await().atMost(PATIENCE).until(() -> !terminal.output("quota").contains("scanning"));
     return repeatUntilRejected(60, i -> write.accept(60 + i));
   }

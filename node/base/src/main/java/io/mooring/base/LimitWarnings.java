@@ -1,5 +1,7 @@
 package io.mooring.base;
 
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.Set;
 import io.mooring.base.HealthWarnings.HealthWarning;
 import java.util.EnumMap;
 import java.util.Map;
@@ -16,6 +18,7 @@ public final class LimitWarnings {
 
   private static final Logger LOG = LoggerFactory.getLogger(LimitWarnings.class);
   private static final long QUIET_NS = TimeUnit.MINUTES.toNanos(1);
+  private static final int MAX_LOGGED_HOLDERS = 20;
 
   /** Who chose a limit. */
   public enum Kind {
@@ -49,7 +52,6 @@ public final class LimitWarnings {
 
   private static final class State {
     final HealthWarning warning;
-    final LogThrottle throttle = new LogThrottle(QUIET_NS);
     volatile long lastRejectionNs;
 
     State(HealthWarning warning) {
@@ -59,24 +61,30 @@ public final class LimitWarnings {
 
   private final Map<Kind, State> states = new EnumMap<>(Kind.class);
 
+  private final Set<String> logged = ConcurrentHashMap.newKeySet();
+  private final LogThrottle everyMinute = new LogThrottle(QUIET_NS);
+
   public LimitWarnings(HealthWarnings warnings) {
     for (Kind kind : Kind.values()) {
       states.put(kind, new State(warnings.declare(kind.id, kind.title)));
     }
   }
 
-  /** Records a rejection, whose reason may name a namespace or user. */
-  public void record(Kind kind, String reason, long nowNs) {
+  /** Records a rejection. Its reason is logged once a minute for each holder. */
+  public void record(Kind kind, String holder, String reason, long nowNs) {
     State state = Check.present(states.get(kind), "every kind has a state");
     state.lastRejectionNs = nowNs;
     state.warning.raise(kind.advice);
-    if (state.throttle.tryAcquire(nowNs)) {
+    if (logged.size() < MAX_LOGGED_HOLDERS && logged.add(holder)) {
       LOG.warn("rejecting writes: {}", reason);
     }
   }
 
   /** Clears the warnings that have had no rejection for a while. Call periodically. */
   public void clearQuiet(long nowNs) {
+    if (everyMinute.tryAcquire(nowNs)) {
+      logged.clear();
+    }
     for (State state : states.values()) {
       if (nowNs - state.lastRejectionNs >= QUIET_NS) {
         state.warning.clear();

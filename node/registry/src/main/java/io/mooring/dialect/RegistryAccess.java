@@ -288,9 +288,9 @@ public final class RegistryAccess {
     return member.consensus.view().revision();
   }
 
-  /** Tells operators that a namespace or user has used up its share of something. */
+  /** Tells operators that a namespace or user has used up its share; the reason names it. */
   public void reportShareReached(String reason) {
-    member.limitWarnings.record(LimitWarnings.Kind.SHARE, reason, loop.nowNs());
+    member.limitWarnings.record(LimitWarnings.Kind.SHARE, reason, reason, loop.nowNs());
   }
 
   public RevisionGaps revisionGaps() {

@@ -142,9 +142,7 @@ public final class QuotaAdmission {
           return reject(account, Resource.WRITES, nowNs);
         }
         fits = false;
-      } else if (account.certainlyFits(charge.bytes, charge.keys, nowNs)) {
-        account.refillReserve();
-      } else {
+      } else if (!account.certainlyFits(charge.bytes, charge.keys, nowNs)) {
         fits &= !account.isMeasured() && quotas.isScanning();
       }
     }
@@ -347,8 +345,6 @@ public final class QuotaAdmission {
           && account.exceededSize(possible, charge.bytes, charge.keys, shareBytes) != null) {
         account.measureWritesUntil(nowNs + 10 * RECHECK_NS);
         undecided = true;
-      } else if (ordinary && charge.keys > 0) {
-        account.refillReserve();
       }
     }
     if (!undecided) {
@@ -404,7 +400,7 @@ public final class QuotaAdmission {
                       + "); retry later");
         };
     if (resource != Resource.WRITES) {
-      warnings.record(resource == Resource.SHARE ? Kind.SHARE : Kind.QUOTA, error.text(), nowNs);
+      warnings.record(resource == Resource.SHARE ? Kind.SHARE : Kind.QUOTA, account.scope().toString(), error.text(), nowNs);
     } else if (rateLogThrottle.tryAcquire(nowNs)) { // a rate limit only slows its writers down
       LOG.warn("rejecting writes: {}", error.text());
     }

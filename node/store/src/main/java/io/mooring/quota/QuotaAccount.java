@@ -163,6 +163,9 @@ public final class QuotaAccount {
 
   void publish(Measured result) {
     measured = result;
+    if (reserve.isInUse() && exceededSize(Usage.MEASURED, 1, 1, 1) == null) {
+      reserve.refill();
+    }
   }
 
   /** Updates the reported write rate, which is a moving average over about five samples. */
@@ -282,11 +285,6 @@ public final class QuotaAccount {
     long withInFlight = bytes <= 0 ? 0 : bytes + counters.get(BYTES_IN_FLIGHT);
     return priority != Priority.ORDINARY
         && reserve.admits(used(Resource.BYTES), withInFlight, priority, Long.MAX_VALUE);
-  }
-
-  /** Makes the whole reserve available again, because growth fits within the limits. */
-  public void refillReserve() {
-    reserve.refill();
   }
 
   /** Takes tokens from the rate limit's reserve, and returns false if it has too few. */

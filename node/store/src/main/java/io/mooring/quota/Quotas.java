@@ -334,7 +334,14 @@ public final class Quotas {
       long nowNs = loop.nowNs();
       if (claimantsThrottle.tryAcquire(nowNs)) {
         try (Snapshot snapshot = engine.snapshot()) {
-          claimants = Claimants.find(table(), view.get().auth(), layout, snapshot);
+          Claimants found = Claimants.find(table(), view.get().auth(), layout, snapshot);
+          if (found.limitAny() && !found.equals(claimants)) {
+            LOG.info(
+                "the store is filling up; keeping room for the namespaces that have an instance, a"
+                    + " quota or a role, including {}",
+                found.some());
+          }
+          claimants = found;
         }
       }
       return claimants.limitAny() || (countsHistory && table().hasSizeLimit());

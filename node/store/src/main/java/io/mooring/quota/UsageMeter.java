@@ -56,6 +56,9 @@ final class UsageMeter {
   /** The ranges that remain to be scanned, in key order. */
   private final ArrayDeque<KeyRange> unscanned = new ArrayDeque<>();
 
+  /** An account that no write is checked against. */
+  private final List<QuotaAccount> unowned = List.of(new QuotaAccount(new QuotaScope(true, "(none)"), 0));
+
   private QuotaTable table = QuotaTable.EMPTY;
   private Revision nextChange = new Revision(0, 0);
   private PinRegistry.@Nullable Pin pin;
@@ -142,6 +145,12 @@ final class UsageMeter {
     return countsHistory && table.hasShares();
   }
 
+  /** Keys that belong to no namespace are measured too, because they take space from the shares. */
+  private List<QuotaAccount> accountsOf(byte[] key) {
+    List<QuotaAccount> accounts = table.openAccountsOf(key, nowNs);
+    return accounts.isEmpty() && table.hasShares() ? unowned : accounts;
+  }
+
   private Tally tallyOf(QuotaAccount account) {
     return tallies.computeIfAbsent(account, first -> new Tally());
   }
@@ -161,7 +170,7 @@ final class UsageMeter {
           return false;
         }
         byte[] key = Buffers.toArray(change.key());
-        List<QuotaAccount> accounts = table.openAccountsOf(key, nowNs);
+        List<QuotaAccount> accounts = accountsOf(key);
         if (accounts.isEmpty()) {
           continue;
         }
@@ -200,7 +209,7 @@ final class UsageMeter {
             return false;
           }
           List<QuotaAccount> accounts =
-              step == VersionCursor.Step.VERSION ? table.openAccountsOf(key, nowNs) : List.of();
+              step == VersionCursor.Step.VERSION ? accountsOf(key) : List.of();
           for (QuotaAccount account : accounts) {
             long bytes = (long) key.length + cursor.payload().remaining();
             Tally tally = tallyOf(account);
