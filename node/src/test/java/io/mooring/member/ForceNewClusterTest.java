@@ -2,10 +2,10 @@ package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.mooring.testing.MetricsPage;
-import io.mooring.member.bootstrap.RevisionBump;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.testing.Covers;
+import io.mooring.member.bootstrap.RevisionBump;
+import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestCluster;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;

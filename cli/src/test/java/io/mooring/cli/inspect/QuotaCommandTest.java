@@ -365,7 +365,8 @@ class QuotaCommandTest {
     start("memory", "--quota-backend-bytes=4MiB");
     store.put(PAY + "services/s/i", "");
     store.put("/mooring/consul/filler", "x".repeat(700_000));
-    assertThat(fillInTwoSteps(i -> "/plain/" + i, 40)).hasMessageContaining("the store for namespace default");
+    assertThat(fillInTwoSteps(i -> "/plain/" + i, 40))
+        .hasMessageContaining("the store for namespace default");
   }
 
   @Test

@@ -1,10 +1,10 @@
 package io.mooring.base;
 
-import java.util.concurrent.ConcurrentHashMap;
-import java.util.Set;
 import io.mooring.base.HealthWarnings.HealthWarning;
 import java.util.EnumMap;
 import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

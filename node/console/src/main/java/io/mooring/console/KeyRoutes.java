@@ -1,12 +1,12 @@
 package io.mooring.console;
 
-import io.vertx.core.json.JsonArray;
 import com.google.protobuf.ByteString;
 import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.machine.mvcc.KeyRange;
 import io.mooring.registry.web.ApiCall;
 import io.mooring.registry.web.Arguments;
 import io.vertx.core.Future;
+import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.util.function.Function;
 

@@ -400,7 +400,11 @@ public final class QuotaAdmission {
                       + "); retry later");
         };
     if (resource != Resource.WRITES) {
-      warnings.record(resource == Resource.SHARE ? Kind.SHARE : Kind.QUOTA, account.scope().toString(), error.text(), nowNs);
+      warnings.record(
+          resource == Resource.SHARE ? Kind.SHARE : Kind.QUOTA,
+          account.scope().toString(),
+          error.text(),
+          nowNs);
     } else if (rateLogThrottle.tryAcquire(nowNs)) { // a rate limit only slows its writers down
       LOG.warn("rejecting writes: {}", error.text());
     }

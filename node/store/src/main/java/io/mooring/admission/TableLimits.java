@@ -140,7 +140,8 @@ public final class TableLimits {
       return null;
     }
     WireError error = MooringError.TOO_LITTLE_SPACE.error("the heap for " + details);
-    warnings.record(LimitWarnings.Kind.SHARE, "user " + command.getUser(), error.text(), loop.nowNs());
+    warnings.record(
+        LimitWarnings.Kind.SHARE, "user " + command.getUser(), error.text(), loop.nowNs());
     return error.exception();
   }
 

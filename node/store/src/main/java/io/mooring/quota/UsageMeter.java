@@ -57,7 +57,8 @@ final class UsageMeter {
   private final ArrayDeque<KeyRange> unscanned = new ArrayDeque<>();
 
   /** An account that no write is checked against. */
-  private final List<QuotaAccount> unowned = List.of(new QuotaAccount(new QuotaScope(true, "(none)"), 0));
+  private final List<QuotaAccount> unowned =
+      List.of(new QuotaAccount(new QuotaScope(true, "(none)"), 0));
 
   private QuotaTable table = QuotaTable.EMPTY;
   private Revision nextChange = new Revision(0, 0);

@@ -33,7 +33,7 @@ class PrefixIndexTest {
         List<QuotaAccount> expected =
             accounts.stream()
                 .filter(account -> key.startsWith(account.scope().prefix()))
-                .sorted(Comparator.comparing(account -> -account.scope().prefix().length()))
+                .sorted(Comparator.comparingInt(account -> -account.scope().prefix().length()))
                 .toList();
         assertThat(index.matches(key.getBytes(UTF_8))).as(key).isEqualTo(expected);
         assertThat(index.ranges())

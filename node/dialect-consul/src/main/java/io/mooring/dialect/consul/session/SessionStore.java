@@ -1,6 +1,5 @@
 package io.mooring.dialect.consul.session;
 
-import io.mooring.dialect.DialectLimits;
 import io.mooring.api.error.Code;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Consistency;
@@ -11,6 +10,7 @@ import io.mooring.catalogue.store.Requester;
 import io.mooring.catalogue.store.StoredKey;
 import io.mooring.catalogue.store.Transactions;
 import io.mooring.catalogue.store.TxnBuilder;
+import io.mooring.dialect.DialectLimits;
 import io.mooring.dialect.RegistryAccess;
 import io.mooring.dialect.StoreAccess;
 import io.mooring.dialect.consul.http.ConsulApi;
