@@ -28,6 +28,9 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
   /** Whether the future completes on the event loop instead of a callback thread. */
   boolean completesOnLoop;
 
+  /** Whether the client's metrics include this call. */
+  boolean counted = true;
+
   /** Whether the call counts against {@link ClientSettings#maxPendingCalls}. */
   boolean countsAsPending;
 
@@ -245,7 +248,7 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
       return;
     }
     this.error = error;
-    transport().stats.failures.increment();
+    transport().stats.failures.add(counted ? 1 : 0);
     MooringException reported =
         mayBeApplied
             ? new MooringException(
@@ -288,8 +291,10 @@ public final class Call<Q extends MessageLite, R extends MessageLite, T extends 
         attempt.exchange.cancel();
       }
     }
-    transport().stats.calls.increment();
-    transport().stats.callNanos.add(System.nanoTime() - createdNs);
+    if (counted) {
+      transport().stats.calls.increment();
+      transport().stats.callNanos.add(System.nanoTime() - createdNs);
+    }
     return true;
   }
 

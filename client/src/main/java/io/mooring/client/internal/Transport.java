@@ -626,6 +626,7 @@ public final class Transport {
   private void listMembers(
       Rpc<MemberListRequest, MemberListResponse> rpc, MemberListRequest request) {
     var call = Call.of(rpc, request);
+    call.counted = request.getLinearizable(); // identifying the cluster is part of connecting
     var _ =
         callInternal(call)
             .thenAccept(list -> {
