@@ -117,11 +117,12 @@ final class Targets implements AutoCloseable {
       command.addAll(List.of("--storage-engine", choice.engine()));
       if (plan.run.isProduction()) {
         command.add("--preset=registry");
-      } else {
-        command.add("--auto-compaction-by-space=false"); // only --compaction compacts, as for etcd
       }
       for (String option : choice.options(plan.run.engineOptions())) {
         command.add("--engine-option=" + option);
+      }
+      if (!plan.run.isProduction()) {
+        command.add("--auto-compaction-by-space=false"); // only --compaction compacts, as for etcd
       }
       if (OperatingSystem.EXTENDS_MAPPED_FILES
           && choice.engine().equals("lmdb")
