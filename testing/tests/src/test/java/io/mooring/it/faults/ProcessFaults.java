@@ -294,7 +294,7 @@ abstract class ProcessFaults {
 
   Program program(int member, String... jvmFlags) {
     Program plain =
-        Program.mooring(ENGINES.get(member))
+        Program.mooring(ENGINES.get(member), Program.MANUAL_COMPACTION) // judge() reads all history
             .withJvmFlags(
                 "-Xmx1g",
                 "-XX:-CreateCoredumpOnCrash",
