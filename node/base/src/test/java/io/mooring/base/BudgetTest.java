@@ -28,7 +28,7 @@ class BudgetTest {
     budget = Budget.of(limit).withReserve(reserve).sharedWithin(multiple);
   }
 
-  /** Returns how much a holder takes, one at a time, beside the others. */
+  /** Returns how many units a holder gets, given what the others use. */
   private static long fill(Budget budget, long others, Priority priority) {
     long held = 0;
     while (budget.admits(others + held, held, 1, priority)) {
