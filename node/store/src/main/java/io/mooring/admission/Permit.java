@@ -55,8 +55,11 @@ class Permit {
     List<Runnable> all = new ArrayList<>(2);
     all.add(release);
     releases = all;
-    return Future.succeededFuture(rest)
-        .compose(Supplier::get)
-        .andThen(_ -> all.forEach(Runnable::run));
+    try {
+      return rest.get().andThen(_ -> all.forEach(Runnable::run));
+    } catch (RuntimeException e) {
+      all.forEach(Runnable::run);
+      return Future.failedFuture(e);
+    }
   }
 }

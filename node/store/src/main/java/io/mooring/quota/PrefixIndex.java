@@ -4,53 +4,49 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.protobuf.ByteString;
 import io.mooring.machine.mvcc.KeyRange;
-import java.io.ByteArrayOutputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
-import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the accounts whose prefixes a key starts with. Every put searches it, so the prefixes are
- * packed into one array, which stays in the CPU cache. Immutable.
+ * Finds the accounts whose prefixes a key starts with. Every put searches it, so it is a hash table
+ * that is probed once for each distinct prefix length, without copying the key. Immutable.
  */
 final class PrefixIndex {
 
-  private static final int NONE = -1;
+  /** A prefix with its own account, followed by those of the shorter prefixes that cover it. */
+  private record Entry(int hash, byte[] prefix, List<QuotaAccount> accounts) {}
 
-  /** In the order of their prefixes. */
-  private final QuotaAccount[] accounts;
+  /** Open addressing with linear probing. At most a quarter of the slots are used. */
+  private final @Nullable Entry[] slots;
 
-  private final byte[] packed;
+  /** In increasing order. */
+  private final int[] lengths;
 
-  /** The offset of each prefix in {@link #packed}, followed by that array's length. */
-  private final int[] starts;
+  private final List<KeyRange> ranges = new ArrayList<>();
 
-  /** For each prefix, the position of the longest other prefix that it starts with. */
-  private final int[] parents;
-
-  /** For each prefix, its own account followed by those of its ancestors. */
-  private final List<List<QuotaAccount>> chains = new ArrayList<>();
-
-  PrefixIndex(List<QuotaAccount> unsorted) {
-    accounts =
-        unsorted.stream()
-            .sorted(Comparator.comparing(PrefixIndex::prefixOf, Arrays::compareUnsigned))
-            .toArray(QuotaAccount[]::new);
-    starts = new int[accounts.length + 1];
-    ByteArrayOutputStream all = new ByteArrayOutputStream();
-    for (int i = 0; i < accounts.length; i++) {
-      all.writeBytes(prefixOf(accounts[i]));
-      starts[i + 1] = all.size();
+  PrefixIndex(List<QuotaAccount> accounts) {
+    slots = new Entry[Integer.highestOneBit(accounts.size() + 1) * 8];
+    lengths = accounts.stream().mapToInt(it -> prefixOf(it).length).distinct().sorted().toArray();
+    List<QuotaAccount> sorted = new ArrayList<>(accounts);
+    sorted.sort(Comparator.comparing(PrefixIndex::prefixOf, Arrays::compareUnsigned));
+    for (QuotaAccount account : sorted) {
+      byte[] prefix = prefixOf(account);
+      List<QuotaAccount> outer = matches(prefix); // they sort first, so they were already added
+      if (outer.isEmpty()) {
+        ranges.add(KeyRange.ofPrefix(ByteString.copyFrom(prefix)));
+      }
+      int hash = extend(0, prefix, 0, prefix.length);
+      slots[slotOf(hash, prefix, prefix.length)] = new Entry(hash, prefix, concat(account, outer));
     }
-    packed = all.toByteArray();
-    parents = new int[accounts.length];
-    for (int i = 0; i < accounts.length; i++) {
-      parents[i] = matchFrom(i - 1, prefixOf(accounts[i]));
-      chains.add(Stream.concat(Stream.of(accounts[i]), chainAt(parents[i]).stream()).toList());
-    }
+  }
+
+  /** A list of one or two elements has no separate array, which saves each put a cache miss. */
+  private static List<QuotaAccount> concat(QuotaAccount first, List<QuotaAccount> rest) {
+    return List.of(Stream.concat(Stream.of(first), rest.stream()).toArray(QuotaAccount[]::new));
   }
 
   private static byte[] prefixOf(QuotaAccount account) {
@@ -59,48 +55,39 @@ final class PrefixIndex {
 
   /** Returns the accounts that cover a key, longest prefix first. */
   List<QuotaAccount> matches(byte[] key) {
-    return chainAt(matchFrom(floor(key), key));
+    List<QuotaAccount> longest = List.of();
+    int hash = 0;
+    for (int i = 0; i < lengths.length && lengths[i] <= key.length; i++) {
+      hash = extend(hash, key, i == 0 ? 0 : lengths[i - 1], lengths[i]);
+      Entry entry = slots[slotOf(hash, key, lengths[i])];
+      longest = entry == null ? longest : entry.accounts;
+    }
+    return longest;
   }
 
-  private List<QuotaAccount> chainAt(int at) {
-    return at == NONE ? List.of() : chains.get(at);
+  private static int extend(int hash, byte[] key, int from, int to) {
+    for (int i = from; i < to; i++) {
+      hash = 31 * hash + key[i];
+    }
+    return hash;
   }
 
-  /** Returns the position of the last prefix that does not sort after a key. */
-  private int floor(byte[] key) {
-    int low = 0;
-    int high = accounts.length;
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (Arrays.compareUnsigned(packed, starts[middle], starts[middle + 1], key, 0, key.length)
-          <= 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
+  /** Returns the slot of a key's first bytes, or the empty slot where they belong. */
+  private int slotOf(int hash, byte[] key, int length) {
+    int mask = slots.length - 1;
+    // Fibonacci hashing separates similar prefixes, which would otherwise fill adjacent slots.
+    for (int slot = ((hash * 0x9E3779B9) >>> 16) & mask; ; slot = (slot + 1) & mask) {
+      Entry entry = slots[slot];
+      if (entry == null
+          || (entry.hash == hash
+              && Arrays.equals(entry.prefix, 0, entry.prefix.length, key, 0, length))) {
+        return slot;
       }
     }
-    return low - 1;
-  }
-
-  /** Every prefix of a key is the key's floor or one of the floor's ancestors. */
-  private int matchFrom(int floor, byte[] key) {
-    int at = floor;
-    while (at != NONE && !isPrefixOf(at, key)) {
-      at = parents[at];
-    }
-    return at;
-  }
-
-  private boolean isPrefixOf(int at, byte[] key) {
-    int length = Math.min(key.length, starts[at + 1] - starts[at]);
-    return Arrays.equals(packed, starts[at], starts[at + 1], key, 0, length);
   }
 
   /** Returns disjoint ranges, in key order, that cover all prefixes. */
   List<KeyRange> ranges() {
-    return IntStream.range(0, accounts.length)
-        .filter(at -> parents[at] == NONE)
-        .mapToObj(at -> KeyRange.ofPrefix(ByteString.copyFrom(prefixOf(accounts[at]))))
-        .toList();
+    return ranges;
   }
 }

@@ -3,9 +3,10 @@ package io.mooring.quota;
 import io.mooring.base.Budget;
 import io.mooring.base.Budget.Priority;
 import io.mooring.base.SpaceReserve;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.concurrent.atomic.AtomicLongArray;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,6 +51,8 @@ public final class QuotaAccount {
   private static final int KEYS_IN_FLIGHT = 7;
   private static final int WRITES_IN_FLIGHT = 8;
 
+  private static final VarHandle COUNTER = MethodHandles.arrayElementVarHandle(long[].class);
+
   /** The running totals of applied changes. */
   record Applied(long changes, long newKeys, long newKeyBytes, long putBytes) {}
 
@@ -80,11 +83,14 @@ public final class QuotaAccount {
   }
 
   private final QuotaScope scope;
-  private volatile QuotaLimits limits = QuotaLimits.NONE;
-  private volatile @Nullable Measured measured;
 
-  /** One array, because with many accounts each separate object costs a put a cache miss. */
-  private final AtomicLongArray counters = new AtomicLongArray(WRITES_IN_FLIGHT + 1);
+  // With many accounts, each separate object costs a put a cache miss. The limits are therefore
+  // copied here, and the counters are a bare array.
+  private volatile long maxBytes;
+  private volatile long maxKeys;
+  private volatile long maxWrites;
+  private final long[] counters = new long[WRITES_IN_FLIGHT + 1];
+  private volatile @Nullable Measured measured;
 
   private final AtomicLong exemptRefilledAtNs;
   private final AtomicLong rejections = new AtomicLong();
@@ -99,7 +105,7 @@ public final class QuotaAccount {
 
   QuotaAccount(QuotaScope scope, long nowNs) {
     this.scope = scope;
-    counters.set(REFILLED_AT_NS, nowNs);
+    COUNTER.setVolatile(counters, REFILLED_AT_NS, nowNs);
     this.measureWritesUntilNs = nowNs;
     this.exemptRefilledAtNs = new AtomicLong(nowNs);
   }
@@ -114,17 +120,27 @@ public final class QuotaAccount {
   }
 
   void setLimits(QuotaLimits changed, long nowNs) {
-    if (!changed.equals(limits)) {
-      limits = changed;
-      counters.set(REFILLED_AT_NS, nowNs);
+    if (!changed.equals(new QuotaLimits(maxBytes, maxKeys, maxWrites))) {
+      maxBytes = changed.bytes();
+      maxKeys = changed.keys();
+      maxWrites = changed.writes();
+      COUNTER.setVolatile(counters, REFILLED_AT_NS, nowNs);
       reserve.refill();
     }
   }
 
+  private long counter(int position) {
+    return (long) COUNTER.getVolatile(counters, position);
+  }
+
   // Applied changes.
 
+  private void addApplied(int position, long amount) {
+    COUNTER.setRelease(counters, position, counters[position] + amount);
+  }
+
   void recordChange() {
-    counters.setRelease(CHANGES, counters.getPlain(CHANGES) + 1);
+    addApplied(CHANGES, 1);
   }
 
   /**
@@ -135,28 +151,27 @@ public final class QuotaAccount {
    */
   void recordPut(long storedBytes, boolean creates, long cost, long revisionCost, long nowNs) {
     if (creates) {
-      counters.setRelease(NEW_KEYS, counters.getPlain(NEW_KEYS) + 1);
-      counters.setRelease(NEW_KEY_BYTES, counters.getPlain(NEW_KEY_BYTES) + storedBytes);
+      addApplied(NEW_KEYS, 1);
+      addApplied(NEW_KEY_BYTES, storedBytes);
     }
-    counters.setRelease(PUT_BYTES, counters.getPlain(PUT_BYTES) + storedBytes);
-    counters.setRelease(WRITES_APPLIED, counters.getPlain(WRITES_APPLIED) + cost);
+    addApplied(PUT_BYTES, storedBytes);
+    addApplied(WRITES_APPLIED, cost);
     recordChange();
-    long rate = limits.writes();
+    long rate = maxWrites;
     if (rate > 0) {
-      long backlogNs = Math.max(0, counters.get(REFILLED_AT_NS) - nowNs);
+      long backlogNs = Math.max(0, counter(REFILLED_AT_NS) - nowNs);
       long maxBacklogNs =
           Math.max(backlogNs, BURST_NS + revisionCost * SECOND_NS / rate + SECOND_NS);
-      counters.setRelease(
-          REFILLED_AT_NS, nowNs + Math.min(backlogNs + cost * SECOND_NS / rate, maxBacklogNs));
+      COUNTER.setRelease(
+          counters,
+          REFILLED_AT_NS,
+          nowNs + Math.min(backlogNs + cost * SECOND_NS / rate, maxBacklogNs));
     }
   }
 
   Applied applied() {
     return new Applied(
-        counters.get(CHANGES),
-        counters.get(NEW_KEYS),
-        counters.get(NEW_KEY_BYTES),
-        counters.get(PUT_BYTES));
+        counter(CHANGES), counter(NEW_KEYS), counter(NEW_KEY_BYTES), counter(PUT_BYTES));
   }
 
   // Measurements.
@@ -170,7 +185,7 @@ public final class QuotaAccount {
 
   /** Updates the reported write rate, which is a moving average over about five samples. */
   void sampleWriteRate(long elapsedNs) {
-    long total = counters.get(WRITES_APPLIED);
+    long total = counter(WRITES_APPLIED);
     double rate = (double) (total - sampledWrites) * SECOND_NS / elapsedNs;
     sampledWrites = total;
     writesPerSecond = 0.8 * writesPerSecond + 0.2 * rate;
@@ -183,7 +198,7 @@ public final class QuotaAccount {
   /** Returns whether the measurement includes every applied change. */
   public boolean isUpToDate() {
     Measured last = measured;
-    return last != null && last.covers.changes == counters.get(CHANGES);
+    return last != null && last.covers.changes == counter(CHANGES);
   }
 
   /** Returns the current usage of a resource, which is 0 before the first measurement. */
@@ -201,10 +216,10 @@ public final class QuotaAccount {
   public long limit(Resource resource) {
     Measured last = measured;
     return switch (resource) {
-      case BYTES -> limits.bytes();
-      case KEYS -> limits.keys();
+      case BYTES -> maxBytes;
+      case KEYS -> maxKeys;
       case SHARE -> last == null ? 0 : last.shareBytes;
-      case WRITES -> limits.writes();
+      case WRITES -> maxWrites;
     };
   }
 
@@ -248,18 +263,18 @@ public final class QuotaAccount {
     long addedKeys = 0;
     if (usage != Usage.MEASURED) {
       // A write is counted as applied before it stops being in flight, so read in this order.
-      addedBytes = counters.get(BYTES_IN_FLIGHT);
-      addedKeys = counters.get(KEYS_IN_FLIGHT);
-      addedKeys += counters.get(NEW_KEYS) - last.covers.newKeys;
+      addedBytes = counter(BYTES_IN_FLIGHT);
+      addedKeys = counter(KEYS_IN_FLIGHT);
+      addedKeys += counter(NEW_KEYS) - last.covers.newKeys;
       addedBytes +=
           usage == Usage.WORST_CASE
-              ? counters.get(PUT_BYTES) - last.covers.putBytes
-              : counters.get(NEW_KEY_BYTES) - last.covers.newKeyBytes;
+              ? counter(PUT_BYTES) - last.covers.putBytes
+              : counter(NEW_KEY_BYTES) - last.covers.newKeyBytes;
     }
-    if (exceeds(limits.bytes(), last.bytes + addedBytes, bytes)) {
+    if (exceeds(maxBytes, last.bytes + addedBytes, bytes)) {
       return Resource.BYTES;
     }
-    if (exceeds(limits.keys(), last.keys + addedKeys, keys)) {
+    if (exceeds(maxKeys, last.keys + addedKeys, keys)) {
       return Resource.KEYS;
     }
     return exceeds(last.shareBytes, last.bytes + last.historyBytes + addedBytes, shareBytes)
@@ -272,24 +287,24 @@ public final class QuotaAccount {
   }
 
   public boolean exceedsRate(long nowNs) {
-    long rate = limits.writes();
+    long rate = maxWrites;
     if (rate == 0) {
       return false;
     }
-    long backlogNs = Math.max(0, counters.get(REFILLED_AT_NS) - nowNs);
-    return !BURST.admits(backlogNs + counters.get(WRITES_IN_FLIGHT) * SECOND_NS / rate, 1);
+    long backlogNs = Math.max(0, counter(REFILLED_AT_NS) - nowNs);
+    return !BURST.admits(backlogNs + counter(WRITES_IN_FLIGHT) * SECOND_NS / rate, 1);
   }
 
   /** Returns whether a write that exceeds a size limit fits in the reserve. */
   public boolean fitsReserve(long bytes, Priority priority) {
-    long withInFlight = bytes <= 0 ? 0 : bytes + counters.get(BYTES_IN_FLIGHT);
+    long withInFlight = bytes <= 0 ? 0 : bytes + counter(BYTES_IN_FLIGHT);
     return priority != Priority.ORDINARY
         && reserve.admits(used(Resource.BYTES), withInFlight, priority, Long.MAX_VALUE);
   }
 
   /** Takes tokens from the rate limit's reserve, and returns false if it has too few. */
   public boolean tryExemptWrite(long cost, Priority priority, long nowNs) {
-    long writeNs = SECOND_NS / Math.max(EXEMPT_WRITES_PER_SECOND, limits.writes());
+    long writeNs = SECOND_NS / Math.max(EXEMPT_WRITES_PER_SECOND, maxWrites);
     Budget exempt = Budget.of(0).withReserve(EXEMPT_BURST_WRITES * writeNs);
     if (!exempt.admits(Math.max(0, exemptRefilledAtNs.get() - nowNs), 0, 1, priority)) {
       return false;
@@ -300,9 +315,9 @@ public final class QuotaAccount {
 
   /** Adds an admitted write, or removes a completed one if the amounts are negative. */
   public void addInFlight(long bytes, long keys, long cost) {
-    counters.addAndGet(BYTES_IN_FLIGHT, bytes);
-    counters.addAndGet(KEYS_IN_FLIGHT, keys);
-    counters.addAndGet(WRITES_IN_FLIGHT, cost);
+    COUNTER.getAndAdd(counters, BYTES_IN_FLIGHT, bytes);
+    COUNTER.getAndAdd(counters, KEYS_IN_FLIGHT, keys);
+    COUNTER.getAndAdd(counters, WRITES_IN_FLIGHT, cost);
   }
 
   public void recordRejection() {
