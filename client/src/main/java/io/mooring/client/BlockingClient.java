@@ -289,7 +289,9 @@ public final class BlockingClient {
 
   /**
    * {@linkplain Registry#discover(String) Starts tracking a service} and waits for the {@linkplain
-   * Discovery#ready first instance list}. If the wait fails, the discovery is closed.
+   * Discovery#ready first instance list}. If the wait fails, the discovery is closed. A service in
+   * another namespace may start later: its discovery is returned, and {@link Discovery#instances}
+   * fails with {@code NOT_FOUND} until an instance is up.
    */
   public Discovery discover(String name) {
     return discover(name, instances -> {});
@@ -302,7 +304,15 @@ public final class BlockingClient {
   public Discovery discover(String name, Consumer<List<ServiceInstance>> listener) {
     ClientLoop.checkMayBlock();
     Discovery discovery = client.registry().discover(name, listener);
-    awaitOrClose(discovery.ready(), discovery::close);
+    awaitOrClose(
+        discovery
+            .ready()
+            .exceptionallyCompose(error ->
+                Transport.unwrap(error) instanceof MooringException failure
+                        && failure.reason() == MooringException.Reason.NOT_FOUND
+                    ? CompletableFuture.completedFuture(List.of())
+                    : CompletableFuture.failedFuture(error)),
+        discovery::close);
     return discovery;
   }
 

@@ -4,6 +4,7 @@ import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.api.registry.OverrideValue;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.RegistryFormat.StoredInstance;
+import io.mooring.client.internal.ServiceReference;
 import io.mooring.client.internal.Transport;
 import java.util.HashMap;
 import java.util.List;
@@ -26,6 +27,10 @@ import org.jspecify.annotations.Nullable;
  * the registered ones. For instances registered by another framework, this requires permission to
  * read {@code /mooring/registry/control/NAME/}. Without it, the discovery logs one warning and
  * lists those instances as they were registered.
+ *
+ * <p>For a service in {@linkplain Registry another namespace}, the first list is never empty. Until
+ * an instance is up, {@link #ready} and {@link #instances} fail with {@code NOT_FOUND}, and the
+ * discovery keeps watching.
  */
 public final class Discovery implements AutoCloseable {
 
@@ -33,11 +38,12 @@ public final class Discovery implements AutoCloseable {
   private static final long OVERRIDES_RETRY_NS = TimeUnit.MINUTES.toNanos(1);
 
   private final MooringClient client;
-  private final String name;
+  private final ServiceReference target;
+  private final NamespaceKeys keys;
   private final Consumer<List<ServiceInstance>> listener;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
-  /** Completes when the listener's first call has returned. */
+  /** Completes when the listener's first call has returned, or an empty list was withheld. */
   private final CompletableFuture<Void> firstListDelivered = new CompletableFuture<>();
 
   /** Held while the watchers are replaced or closed. */
@@ -66,9 +72,14 @@ public final class Discovery implements AutoCloseable {
   /** Null until the first list arrives. */
   private volatile @Nullable List<ServiceInstance> instances;
 
-  Discovery(MooringClient client, String name, Consumer<List<ServiceInstance>> listener) {
+  /** Why a service in another namespace has no first list yet. */
+  private volatile @Nullable MooringException lookupFailure;
+
+  Discovery(
+      MooringClient client, ServiceReference target, Consumer<List<ServiceInstance>> listener) {
     this.client = client;
-    this.name = name;
+    this.target = target;
+    this.keys = new NamespaceKeys(target.namespace());
     this.listener = listener;
     watchersLock.lock();
     try {
@@ -82,9 +93,16 @@ public final class Discovery implements AutoCloseable {
    * Returns the instances sorted by ID, or an empty list before {@link #ready}. The list is
    * immutable, and the same object is returned until something changes. This is cheap enough to
    * call for every request.
+   *
+   * @throws MooringException if the service is in another namespace, and has no first list because
+   *     the cluster rejects the lookup or no instance is up
    */
   public List<ServiceInstance> instances() {
     List<ServiceInstance> current = instances;
+    MooringException failure = lookupFailure;
+    if (current == null && failure != null) {
+      throw new MooringException(failure.reason(), "" + failure.getMessage(), failure.getCause());
+    }
     return current == null ? List.of() : current;
   }
 
@@ -97,7 +115,23 @@ public final class Discovery implements AutoCloseable {
   public CompletableFuture<List<ServiceInstance>> ready() {
     return instances != null
         ? CompletableFuture.completedFuture(instances())
-        : watcher.ready().thenCompose(started -> awaitFirstList()).thenApply(done -> instances());
+        : watcher
+            .ready()
+            .exceptionallyCompose(error -> CompletableFuture.failedFuture(recordFailure(error)))
+            .thenCompose(started -> awaitFirstList())
+            .thenApply(done -> instances());
+  }
+
+  /** Makes {@link #instances} report a cross-namespace rejection. Returns the error for callers. */
+  private Throwable recordFailure(Throwable error) {
+    if (target.crossesNamespaces()
+        && Transport.unwrap(error) instanceof MooringException failure
+        && failure.reason() != Reason.UNAVAILABLE) {
+      MooringException explained = target.explain(failure);
+      lookupFailure = explained;
+      return explained;
+    }
+    return error;
   }
 
   /**
@@ -209,7 +243,12 @@ public final class Discovery implements AutoCloseable {
             .map(entry -> entry.stored().withConsulDefault(entry.effective(), hasConsulWeights))
             .filter(instance -> instance.status() == ServiceInstance.Status.UP)
             .toList();
-    if (!upInstances.equals(instances)) {
+    if (target.crossesNamespaces() && instances == null && upInstances.isEmpty()) {
+      lookupFailure = target.notFound();
+      if (firstListDelivered.complete(null)) {
+        StepExecutor.warn("waiting for the first instance of " + target);
+      }
+    } else if (!upInstances.equals(instances)) {
       instances = upInstances;
       try {
         listener.accept(upInstances);
@@ -224,7 +263,7 @@ public final class Discovery implements AutoCloseable {
   }
 
   private final class InstanceListener implements WatchListener {
-    final String prefix = NamespaceKeys.prefix(client.namespace().serving(), name);
+    final String prefix = NamespaceKeys.prefix(keys.serving(), target.service());
     private boolean isFirstUpdate = true;
 
     /** Tracks the backoff across consecutive rejected watches. */
@@ -249,7 +288,7 @@ public final class Discovery implements AutoCloseable {
         String id = event.key().toString().substring(prefix.length());
         entries.remove(id);
         if (event.type() == WatchEvent.Type.PUT) {
-          RegistryFormat.read(client.namespace().serving(), event.keyValue())
+          RegistryFormat.read(keys.serving(), event.keyValue())
               .ifPresent(stored -> add(id, stored));
         }
       }
@@ -270,8 +309,9 @@ public final class Discovery implements AutoCloseable {
         firstListDelivered.completeExceptionally(error);
         return;
       }
+      var _ = recordFailure(error);
       if (retries == null) {
-        StepExecutor.warn("cannot watch service " + name + "; retrying", error);
+        StepExecutor.warn("cannot watch " + target + "; retrying", error);
       }
       StepExecutor backoff = retries != null ? retries : new StepExecutor(client.transport());
       backoff.retry(() -> watchAgain(backoff));
@@ -279,7 +319,7 @@ public final class Discovery implements AutoCloseable {
   }
 
   private final class OverrideListener implements WatchListener {
-    final String prefix = NamespaceKeys.prefix(client.namespace().overrides(), name);
+    final String prefix = NamespaceKeys.prefix(keys.overrides(), target.service());
     private boolean isFirstUpdate = true;
 
     @Override
@@ -326,7 +366,7 @@ public final class Discovery implements AutoCloseable {
         warnedAboutOverrides = true;
         StepExecutor.warn(
             "drains and weights will not apply to other frameworks' instances of %s: cannot read %s"
-                .formatted(name, prefix),
+                .formatted(target.service(), prefix),
             error);
       }
     }

@@ -4,6 +4,7 @@ import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.api.registry.OverrideValue;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.RegistryFormat.StoredInstance;
+import io.mooring.client.internal.ServiceReference;
 import io.mooring.client.internal.Transport;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -31,8 +32,12 @@ import java.util.function.Consumer;
  * to other frameworks' instances only if the user can also read {@code
  * /mooring/registry/control/NAME/}.
  *
- * <p>Methods that take a service name throw {@link IllegalArgumentException} if it is empty or
- * contains {@code /} or a control character.
+ * <p>To look up a service in another namespace, use its qualified name, such as {@code
+ * ledger.service.pay.ns.mooring} for {@code ledger} in {@code pay}. A caller usually cannot tell
+ * whether that namespace exists, so a lookup that finds no instance fails with {@code NOT_FOUND}.
+ *
+ * <p>Methods that take a service name throw {@link IllegalArgumentException} if it is empty,
+ * contains {@code /} or a control character, or is a malformed qualified name.
  */
 public final class Registry {
 
@@ -61,11 +66,16 @@ public final class Registry {
    * instance is withdrawn. It fails with {@code ALREADY_EXISTS} if this client has an open
    * registration with the same name and ID.
    *
-   * @throws IllegalArgumentException if any text in the instance contains an unpaired surrogate
+   * @throws IllegalArgumentException if any text in the instance contains an unpaired surrogate, or
+   *     if its name ends in {@code .ns.mooring}, which is reserved for qualified names
    */
   public CompletableFuture<Registration> register(ServiceInstance instance) {
-    return registrationManager.register(
-        RegistryFormat.checkStorable(Objects.requireNonNull(instance, "instance")));
+    if (ServiceReference.isQualified(Objects.requireNonNull(instance, "instance").name())) {
+      throw new IllegalArgumentException(
+          "cannot register a service name that ends in .ns.mooring: use the plain name, and set"
+              + " the client's namespace");
+    }
+    return registrationManager.register(RegistryFormat.checkStorable(instance));
   }
 
   /** Starts tracking a service's {@code UP} instances. The service does not need to exist yet. */
@@ -74,12 +84,12 @@ public final class Registry {
   }
 
   /**
-   * Starts tracking a service, and calls a listener with the first list (even if it is empty) and
-   * with every changed list, one call at a time. While the listener blocks, this discovery is not
-   * updated. Exceptions from the listener are logged.
+   * Starts tracking a service, and calls a listener with the {@linkplain Discovery first list}
+   * (even if it is empty, in this namespace) and with every changed list, one call at a time. While
+   * the listener blocks, this discovery is not updated. Exceptions from the listener are logged.
    */
   public Discovery discover(String name, Consumer<List<ServiceInstance>> listener) {
-    return new Discovery(client, checkName(name), Objects.requireNonNull(listener, "listener"));
+    return new Discovery(client, parse(name), Objects.requireNonNull(listener, "listener"));
   }
 
   /**
@@ -104,18 +114,28 @@ public final class Registry {
    * contain a valid instance is logged and skipped.
    */
   public CompletableFuture<List<ServiceInstance>> instances(String name) {
-    Get serving = Get.prefix(NamespaceKeys.prefix(keys.serving(), checkName(name)));
-    Get standby = Get.prefix(NamespaceKeys.prefix(keys.standby(), name));
+    ServiceReference target = parse(name);
+    NamespaceKeys targetKeys = new NamespaceKeys(target.namespace());
+    Get serving = Get.prefix(NamespaceKeys.prefix(targetKeys.serving(), target.service()));
+    Get standby = Get.prefix(NamespaceKeys.prefix(targetKeys.standby(), target.service()));
+    String overrides = NamespaceKeys.prefix(targetKeys.overrides(), target.service());
     Transport transport = client.transport();
     return transport.start(caller ->
         transport
             .callOnLoop(Txn.of(serving, standby).call().onBehalfOf(caller))
+            .exceptionallyCompose(error ->
+                CompletableFuture.failedFuture(
+                    Transport.unwrap(error) instanceof MooringException failure
+                        ? target.explain(failure)
+                        : error))
             .thenComposeAsync(
                 done -> {
                   List<StoredInstance> found = new ArrayList<>();
-                  addInstances(keys.serving(), done.result(serving), found);
-                  addInstances(keys.standby(), done.result(standby), found);
-                  return withOverrides(name, found, caller);
+                  addInstances(targetKeys.serving(), done.result(serving), found);
+                  addInstances(targetKeys.standby(), done.result(standby), found);
+                  return found.isEmpty() && target.crossesNamespaces()
+                      ? CompletableFuture.failedFuture(target.notFound())
+                      : withOverrides(overrides, found, caller);
                 },
                 transport.newMailbox()));
   }
@@ -125,11 +145,10 @@ public final class Registry {
    * read them.
    */
   private CompletableFuture<List<ServiceInstance>> withOverrides(
-      String name, List<StoredInstance> found, CompletableFuture<?> caller) {
+      String prefix, List<StoredInstance> found, CompletableFuture<?> caller) {
     if (found.stream().allMatch(stored -> stored.foreign() == null)) {
       return CompletableFuture.completedFuture(applyOverrides("", List.of(), found));
     }
-    String prefix = NamespaceKeys.prefix(keys.overrides(), name);
     return client
         .transport()
         .call(Get.prefix(prefix).call().onBehalfOf(caller))
@@ -181,7 +200,8 @@ public final class Registry {
     }
   }
 
-  private static String checkName(String name) {
-    return ServiceInstance.checkSegment("a service name", name);
+  private ServiceReference parse(String name) {
+    return ServiceReference.parse(
+        ServiceInstance.checkSegment("a service name", name), keys.name());
   }
 }

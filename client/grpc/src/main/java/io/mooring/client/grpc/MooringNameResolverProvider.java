@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets grpc-java channels discover the instances of a service through the target {@code
- * mooring:///service}.
+ * mooring:///service}. The service may be in {@linkplain Registry another namespace}.
  *
  * <pre>{@code
  * NameResolverRegistry.getDefaultRegistry()

@@ -146,6 +146,21 @@ class NameResolverIT {
   }
 
   @Test
+  void aChannelReachesANamespaceThatStartsLater() throws IOException {
+    channel.shutdownNow();
+    channel =
+        Grpc.newChannelBuilder(
+                "mooring:///ledger.service.pay.ns.mooring", InsecureChannelCredentials.create())
+            .build();
+    assertThatThrownBy(this::answers).hasMessageContainingAll("UNAVAILABLE", "namespace pay");
+
+    mooring
+        .blocking()
+        .put("/namespaces/pay/services/ledger/a", "{\"Addr\":\"127.0.0.1:" + server("a") + "\"}");
+    awaitAnswers("a");
+  }
+
+  @Test
   void aClosedClientFailsTheCall() {
     mooring.close();
     assertThatThrownBy(this::answers)

@@ -1,11 +1,13 @@
 package io.mooring.client.spring;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.mooring.client.Discovery;
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException;
 import io.mooring.client.Registry;
+import io.mooring.client.internal.ServiceReference;
 import io.mooring.client.spring.internal.SpringInstance;
 import java.util.List;
 import java.util.Locale;
@@ -40,7 +42,8 @@ final class LiveServices implements AutoCloseable {
 
   /**
    * Returns the service names. Never fails: a user without permission to list the registry gets the
-   * services that the application is already watching.
+   * services that the application is already watching. Qualified names are omitted, so that a
+   * gateway's discovery locator never publishes another namespace's service.
    */
   CompletableFuture<List<String>> names() {
     return knownNames().thenApply(List::copyOf);
@@ -50,7 +53,7 @@ final class LiveServices implements AutoCloseable {
   CompletableFuture<List<ServiceInstance>> instances(String name) {
     CompletableFuture<List<ServiceInstance>> exact = service(name).instances();
     return exact
-        .handle((found, failure) -> found != null ? found.isEmpty() : isDenied(failure))
+        .handle((found, failure) -> found != null ? found.isEmpty() : isDeniedOrNotFound(failure))
         .thenCompose(missing -> missing ? instancesIgnoringCase(name) : completedFuture(List.of()))
         .thenCompose(found -> found.isEmpty() ? exact : completedFuture(found));
   }
@@ -68,27 +71,34 @@ final class LiveServices implements AutoCloseable {
           services.values().stream()
               .filter(Service::hasInstances)
               .forEach(up -> known.add(up.name));
+          known.removeIf(ServiceReference::isQualified);
           return known;
         });
   }
 
   private CompletableFuture<List<ServiceInstance>> instancesIgnoringCase(String name) {
-    return knownNames()
-        .thenApply(known ->
-            known.contains(name)
-                ? name
-                : known.stream()
-                    .filter(name::equalsIgnoreCase)
-                    .findFirst()
-                    .orElse(name.toLowerCase(Locale.ROOT)))
+    return spellingOf(name)
         .thenCompose(spelling -> service(spelling).instances())
         .exceptionally(failure -> List.of());
   }
 
-  private static boolean isDenied(@Nullable Throwable failure) {
+  private CompletableFuture<String> spellingOf(String name) {
+    String lowercase = name.toLowerCase(Locale.ROOT);
+    if (ServiceReference.isQualified(name)) {
+      return completedFuture(lowercase); // only the application's own namespace is listed
+    }
+    return knownNames()
+        .thenApply(known ->
+            known.contains(name)
+                ? name
+                : known.stream().filter(name::equalsIgnoreCase).findFirst().orElse(lowercase));
+  }
+
+  private static boolean isDeniedOrNotFound(@Nullable Throwable failure) {
     return failure != null
         && failure.getCause() instanceof MooringException rejection
-        && rejection.reason() == MooringException.Reason.PERMISSION_DENIED;
+        && (rejection.reason() == MooringException.Reason.PERMISSION_DENIED
+            || rejection.reason() == MooringException.Reason.NOT_FOUND);
   }
 
   private Service service(String name) {
@@ -126,7 +136,19 @@ final class LiveServices implements AutoCloseable {
     CompletableFuture<List<ServiceInstance>> instances() {
       return instances != null
           ? completedFuture(lastKnownInstances())
-          : firstAttempt.thenApply(listed -> lastKnownInstances());
+          : firstAttempt
+              .exceptionallyCompose(this::latestFailure)
+              .thenApply(listed -> lastKnownInstances());
+    }
+
+    /** A service in another namespace can fail for a new reason, such as after a role is fixed. */
+    private CompletableFuture<Void> latestFailure(Throwable first) {
+      try {
+        var _ = discovery.instances();
+        return failedFuture(first);
+      } catch (MooringException latest) {
+        return failedFuture(latest);
+      }
     }
 
     boolean hasInstances() {
@@ -149,7 +171,7 @@ final class LiveServices implements AutoCloseable {
 
     private void update(List<io.mooring.client.ServiceInstance> latest) {
       boolean changed = hasInstances() || !latest.isEmpty();
-      instances = latest.stream().<ServiceInstance>map(SpringInstance::new).toList();
+      instances = latest.stream().<ServiceInstance>map(it -> new SpringInstance(name, it)).toList();
       firstAttempt.complete(null);
       if (changed) {
         onChange.run();

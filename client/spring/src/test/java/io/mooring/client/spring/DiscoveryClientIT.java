@@ -136,6 +136,26 @@ class DiscoveryClientIT extends StarterFixture {
   }
 
   @Test
+  void aQualifiedNameReachesAnotherNamespaceButIsNotListed() {
+    String name = "ledger.service.pay.ns.mooring";
+    register(ServiceInstance.builder("ledger", "http://ours:1"));
+    mooring.blocking().put("/services/" + name + "/a", "{\"Addr\":\"impostor:1\"}");
+    ConfigurableApplicationContext context = run(application());
+    DiscoveryClient discovery = context.getBean(DiscoveryClient.class);
+    LoadBalancerClient balancer = context.getBean(LoadBalancerClient.class);
+    assertThatThrownBy(() -> discovery.getInstances(name)).hasMessageContaining("namespace pay");
+
+    mooring.blocking().put("/namespaces/pay/services/ledger/a", "{\"Addr\":\"theirs:1\"}");
+    soon().ignoreExceptions().until(() -> discovery.getInstances(name).size() == 1);
+    assertThat(balancer.choose(name).getHost()).isEqualTo("theirs");
+    assertThat(balancer.choose(name).getServiceId()).isEqualTo(name);
+    assertThat(discovery.getInstances("LEDGER.service.PAY.ns.mooring"))
+        .isEqualTo(discovery.getInstances(name));
+    assertThat(balancer.choose("ledger").getHost()).isEqualTo("ours");
+    assertThat(discovery.getServices()).containsExactly("ledger");
+  }
+
+  @Test
   void anInstanceThatRefusesConnectionsIsLeftOutUnlessAllDo() {
     register(ServiceInstance.builder("pay", "http://a:1"));
     register(ServiceInstance.builder("pay", "http://b:1"));

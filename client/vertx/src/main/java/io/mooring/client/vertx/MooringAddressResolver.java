@@ -1,6 +1,7 @@
 package io.mooring.client.vertx;
 
 import io.mooring.client.Discovery;
+import io.mooring.client.MooringException;
 import io.mooring.client.Registry;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.vertx.internal.VertxFutures;
@@ -89,8 +90,17 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
    * service with instances is kept, in case Mooring is unavailable at the next request.
    */
   private void forgetIfEmpty(String service, Discovery discovery) {
-    if (discovery.instances().isEmpty() && discoveries.remove(service, discovery)) {
+    if (instancesOf(discovery).isEmpty() && discoveries.remove(service, discovery)) {
       discovery.close();
+    }
+  }
+
+  /** For an empty list, Vert.x fails the request with an error that contains the whole name. */
+  private static List<ServiceInstance> instancesOf(Discovery discovery) {
+    try {
+      return discovery.instances();
+    } catch (MooringException notListedYet) {
+      return List.of();
     }
   }
 
@@ -126,8 +136,13 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
       return Future.fromCompletionStage(discovery.ready(), vertx.getOrCreateContext())
           .map(first -> new Service<>(address, discovery, builder))
           .recover(failure -> {
-            forgetIfEmpty(address.service(), discovery);
             Throwable cause = VertxFutures.cause(failure);
+            if (cause instanceof MooringException error
+                && error.reason() == MooringException.Reason.NOT_FOUND) {
+              // Keep the watch, or every request would start one until the service is up.
+              return Future.succeededFuture(new Service<>(address, discovery, builder));
+            }
+            forgetIfEmpty(address.service(), discovery);
             return Future.failedFuture(
                 new VertxException("cannot resolve " + address + ": " + cause.getMessage(), cause));
           });
@@ -171,7 +186,7 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
     @SuppressWarnings("ReferenceEquality") // Each change is a new list.
     E servers() {
       Snapshot<E> last = snapshot;
-      List<ServiceInstance> instances = discovery.instances();
+      List<ServiceInstance> instances = instancesOf(discovery);
       if (instances == last.instances()) {
         return last.servers();
       }

@@ -136,6 +136,25 @@ class AddressResolverIT {
   }
 
   @Test
+  void requestsReachANamespaceThatStartsLater() {
+    String name = "ledger.service.pay.ns.mooring";
+    RequestOptions request = new RequestOptions().setServer(MooringAddress.of(name));
+    assertThatThrownBy(() -> http.request(request).await()).hasMessageContaining(name);
+
+    mooring
+        .blocking()
+        .put("/namespaces/pay/services/ledger/a", "{\"endpoints\":[\"" + httpServer("a") + "\"]}");
+    soon()
+        .ignoreExceptions()
+        .until(
+            () ->
+                http.request(request)
+                    .compose(it -> it.send().compose(HttpClientResponse::body))
+                    .await(),
+            Buffer.buffer("a")::equals);
+  }
+
+  @Test
   void aBadNameAndAClosedClientFailTheRequest() {
     RequestOptions bad = new RequestOptions().setServer(MooringAddress.of("a/b"));
     assertThatThrownBy(() -> http.request(bad).await()).hasMessageContaining("a service name");

@@ -275,6 +275,20 @@ enum Step {
     }
   },
 
+  /** A caller finds a service in the namespace of a team that starts later. */
+  CALL_ANOTHER_TEAM {
+    @Override
+    void run(Day day) {
+      String key = "/namespaces/billing/services/ledger/a";
+      try (Discovery ledger = day.store(REMOTE).discover("ledger.service.billing.ns.mooring")) {
+        assertThatThrownBy(ledger::instances).hasMessageContaining("namespace billing");
+        day.store(FOLLOWER).put(key, "{\"Addr\":\"127.0.0.1:1\"}");
+        await("discovery").ignoreExceptions().until(ledger::instances, all -> all.size() == 1);
+      }
+      day.store(FOLLOWER).delete(key);
+    }
+  },
+
   /** A Eureka service and its canary share a VIP, under which callers find both. */
   SHARE_A_VIP {
     @Override

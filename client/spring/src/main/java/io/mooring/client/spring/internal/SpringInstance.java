@@ -13,11 +13,18 @@ import org.springframework.cloud.client.serviceregistry.Registration;
  * none. The class is public so that Jackson and SpEL can call its getters.
  */
 public final class SpringInstance implements Registration {
+  private final String serviceId;
   private final ServiceInstance instance;
   private final URI url;
   private volatile long ejectedUntilNs = System.nanoTime();
 
   public SpringInstance(ServiceInstance instance) {
+    this(instance.name(), instance);
+  }
+
+  /** Takes the name that found the instance, under which Spring looks up per-service settings. */
+  public SpringInstance(String serviceId, ServiceInstance instance) {
+    this.serviceId = serviceId;
     this.instance = instance;
     url =
         instance.endpoints().stream()
@@ -48,7 +55,7 @@ public final class SpringInstance implements Registration {
 
   @Override
   public String getServiceId() {
-    return instance.name();
+    return serviceId;
   }
 
   /** An IPv6 address keeps its brackets, because Spring inserts the host into URLs verbatim. */
