@@ -31,17 +31,20 @@ class WebClientRetryTest {
     DisposableServer alive = server();
     DisposableServer dead = server();
     try (ConfigurableApplicationContext context =
-        new SpringApplicationBuilder(Application.class)
-            .run(
-                "--server.port=0",
-                "--logging.level.root=warn",
-                "--mooring.timeout=1m",
-                "--mooring.endpoints=" + cluster.endpoints(),
-                "--spring.cloud.loadbalancer.retry.enabled=true")) {
+            new SpringApplicationBuilder(Application.class)
+                .run(
+                    "--server.port=0",
+                    "--logging.level.root=warn",
+                    "--mooring.timeout=1m",
+                    "--mooring.endpoints=" + cluster.endpoints(),
+                    "--spring.cloud.loadbalancer.retry.enabled=true");
+        MooringClient outlet =
+            MooringClient.builder().endpoints(cluster.endpoints()).namespace("outlet").build()) {
       Registry registry = context.getBean(MooringClient.class).registry();
       for (DisposableServer server : List.of(alive, dead)) {
         String url = "http://127.0.0.1:" + server.port();
         registry.register(ServiceInstance.builder("pay", url).build()).join();
+        outlet.registry().register(ServiceInstance.builder("ledger", url).build()).join();
       }
       dead.disposeNow();
 
@@ -49,10 +52,12 @@ class WebClientRetryTest {
           WebClient.builder()
               .filter(context.getBean(LoadBalancedExchangeFilterFunction.class))
               .build();
-      Mono<String> call = http.get().uri("http://pay/").retrieve().bodyToMono(String.class);
-      assertEquals(
-          Collections.nCopies(100, "paid"),
-          Flux.range(0, 100).flatMap(i -> call, 8).collectList().block());
+      for (String url : List.of("http://pay/", "http://ledger.service.outlet.ns.mooring/")) {
+        Mono<String> call = http.get().uri(url).retrieve().bodyToMono(String.class);
+        assertEquals(
+            Collections.nCopies(100, "paid"),
+            Flux.range(0, 100).flatMap(i -> call, 8).collectList().block());
+      }
     } finally {
       alive.disposeNow();
       dead.disposeNow();

@@ -21,7 +21,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.springframework.web.client.RestClient;
 
-/** Does what Boot's {@code process-aot} does, and runs the result with {@code spring.aot.enabled}. */
+/**
+ * Does what Boot's {@code process-aot} does, and runs the result with {@code spring.aot.enabled}.
+ */
 @MooringTest
 class AotIT {
   private static final Path LOG = Path.of("target", "aot-shop.log");
@@ -31,7 +33,7 @@ class AotIT {
       spring.application.name=shop
       spring.config.import=mooring:
       spring.cloud.refresh.enabled=false
-      spring.cloud.loadbalancer.eager-load.clients=pay
+      spring.cloud.loadbalancer.eager-load.clients=pay,ledger.service.pay.ns.mooring
       server.address=127.0.0.1
       server.port=0
       mooring.registration.health-check=/actuator/health/readiness
@@ -54,6 +56,7 @@ class AotIT {
       mooring.put("/config/shop/shop.greeting", "hello").join();
       mooring.registry().register(pay("heavy", 300)).join();
       mooring.registry().register(pay("light", 100)).join();
+      mooring.put("/namespaces/pay/services/ledger/a", "{\"Addr\":\"theirs:1\"}").join();
       Process shop =
           java(
               "-Dspring.aot.enabled=true",
@@ -66,6 +69,7 @@ class AotIT {
         assertTrue(Files.readString(LOG).contains("Starting AOT-processed"));
         assertEquals("{\"status\":\"UP\"}", get(registered.healthCheck().orElseThrow()));
         assertEquals(75, Integer.parseInt(get(url + "/share")), 3);
+        assertEquals("theirs", get(url + "/ledger"));
         assertEquals("hello", get(url + "/greeting"));
 
         mooring.put("/config/shop/shop.greeting", "goodbye").join();

@@ -45,6 +45,11 @@ public class AotShop {
         .count();
   }
 
+  @GetMapping("/ledger")
+  String ledgerHost() {
+    return balancer.choose("ledger.service.pay.ns.mooring").getHost();
+  }
+
   public static void main(String[] args) {
     SpringApplication.run(AotShop.class, args);
   }

@@ -2,6 +2,9 @@ package com.example.starter;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 
+import io.mooring.client.BlockingClient;
+import io.mooring.client.MooringClient;
+import io.mooring.client.ServiceInstance;
 import io.mooring.testkit.MooringCluster;
 import io.mooring.testkit.MooringTest;
 import java.util.Set;
@@ -35,6 +38,12 @@ class DeclarativeClientsIT {
     String greet();
   }
 
+  @FeignClient("greeter.service.outlet.ns.mooring")
+  interface OutletGreeter {
+    @GetMapping("/")
+    String greet();
+  }
+
   @HttpExchange("http://greeter")
   interface HttpGreeter {
     @GetExchange("/")
@@ -42,7 +51,7 @@ class DeclarativeClientsIT {
   }
 
   @EnableAutoConfiguration
-  @EnableFeignClients(clients = FeignGreeter.class)
+  @EnableFeignClients(clients = {FeignGreeter.class, OutletGreeter.class})
   static class Shop {
     @Bean
     @LoadBalanced
@@ -79,6 +88,18 @@ class DeclarativeClientsIT {
         assertAnswers(shop, Set.of("Ada", "Bob"));
       }
       assertAnswers(shop, Set.of("Ada"));
+
+      // Another team lists Ada's server too, and ours no longer does.
+      try (MooringClient outlet =
+          MooringClient.builder().endpoints(cluster.endpoints()).namespace("outlet").build()) {
+        BlockingClient ours = shop.getBean(MooringClient.class).blocking();
+        ServiceInstance instance = ours.instances("greeter").getFirst();
+        outlet.blocking().register(instance);
+        ours.put("/mooring/registry/control/greeter/" + instance.id(), "{\"drain\":true}");
+        Applications.soon()
+            .until(() -> shop.getBean(DiscoveryClient.class).getInstances("greeter").isEmpty());
+        assertEquals("Ada", shop.getBean(OutletGreeter.class).greet());
+      }
     }
   }
 
