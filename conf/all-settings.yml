@@ -68,6 +68,9 @@
 # Serve clients from a copy of the data, without becoming a member. Requires the members' initial-cluster and initial-cluster-token, and uses no peer URLs of its own.
 #read-replica: false
 
+# The region of this member or read replica. Instances that register here belong to it, and callers use other regions only if no instance is up in this one.
+#region:
+
 # Reject membership changes that could cause a loss of quorum.
 #strict-reconfig-check: true
 

@@ -235,6 +235,12 @@ public final class FlagCatalogue {
         "Serve clients from a copy of the data, without becoming a member. Requires the members'"
             + " initial-cluster and initial-cluster-token, and uses no peer URLs of its own.");
     addFlag(
+        "region",
+        Kind.TEXT,
+        "",
+        "The region of this member or read replica. Instances that register here belong to it, and"
+            + " callers use other regions only if no instance is up in this one.");
+    addFlag(
         "strict-reconfig-check",
         Kind.SWITCH,
         "true",

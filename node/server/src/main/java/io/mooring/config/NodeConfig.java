@@ -1,5 +1,6 @@
 package io.mooring.config;
 
+import io.mooring.api.registry.Regions;
 import io.mooring.base.Check;
 import io.mooring.base.MemberUrl;
 import io.mooring.outage.GuardedPrefix;
@@ -20,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  * use it. All collections are immutable.
  *
  * @param name the member name
+ * @param region the region of this process; empty if it has none
  * @param dataDir the data directory
  * @param engine the storage engine name
  * @param urls listen and advertise URLs
@@ -43,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record NodeConfig(
     String name,
+    String region,
     Path dataDir,
     String engine,
     Urls urls,
@@ -95,6 +98,7 @@ public record NodeConfig(
     NodeConfig config =
         new NodeConfig(
             name,
+            readRegion(settings.get("region")),
             dataDir,
             settings.get("storage-engine").oneOf(engines.stream().sorted().toList()),
             urls,
@@ -131,6 +135,13 @@ public record NodeConfig(
       throw setting.invalid("must not contain control characters");
     }
     return setting.text();
+  }
+
+  private static String readRegion(Setting setting) {
+    if (!setting.value().isEmpty() && !Regions.isValidName(setting.value())) {
+      throw setting.invalid(Regions.NAME_RULE);
+    }
+    return setting.value();
   }
 
   private static Path readDataDir(Setting setting, String name) {
@@ -260,6 +271,7 @@ public record NodeConfig(
   public NodeConfig withMembers(Map<String, List<URI>> members) {
     return new NodeConfig(
         name,
+        region,
         dataDir,
         engine,
         urls,
