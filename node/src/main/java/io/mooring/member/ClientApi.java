@@ -228,7 +228,8 @@ final class ClientApi {
             decodedRequests,
             routes,
             grpcStats,
-            new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()));
+            new LeaderGate(loop, consensus::leaderlessNs, timing.electionTimeoutNs()),
+            opened.config.region());
     grpc.calls().whenDraining(loopServices.maintenance()::stop);
     Map<String, DialectServer> dialects =
         registry.createDialectServers(loop, hub, loopServices, readers, number == 0);

@@ -1,7 +1,9 @@
 package io.mooring.net.grpc;
 
+import io.mooring.api.util.RegionHeader;
 import io.mooring.eventloop.Loop;
 import io.mooring.net.grpc.GrpcRoutes.Route;
+import io.mooring.net.http2.HeaderBlock;
 import io.mooring.net.http2.ServerStream;
 import io.mooring.service.call.Credentials;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -22,16 +24,21 @@ public final class GrpcHandler {
   private static final String GZIP = "gzip";
   private static final AsciiString ENCODING = AsciiString.cached("grpc-encoding");
   private static final AsciiString FROM_GATEWAY = AsciiString.cached("grpcgateway-accept");
+  private static final AsciiString REGION = AsciiString.cached(RegionHeader.NAME);
 
   private final CallDispatcher calls;
   private final LargeRequestQueue largeRequests;
   private final GrpcRoutes routes;
+
+  /** The response headers for a client that asks for the region, or null if there is none. */
+  private final @Nullable HeaderBlock regionHeaders;
 
   /**
    * Creates the handler for one event loop.
    *
    * @param largeRequests limits request messages; shared by all of the member's event loops, as is
    *     {@code stats}
+   * @param region the region of this process; empty if it has none
    */
   public GrpcHandler(
       Loop loop,
@@ -39,12 +46,14 @@ public final class GrpcHandler {
       RequestMemoryLimiter memoryLimiter,
       GrpcRoutes routes,
       GrpcStats stats,
-      LeaderGate leaderGate) {
+      LeaderGate leaderGate,
+      String region) {
     this.calls =
         new CallDispatcher(
             loop, largeRequests.maxMessageBytes(), memoryLimiter, routes, stats, leaderGate);
     this.largeRequests = largeRequests;
     this.routes = routes;
+    this.regionHeaders = region.isEmpty() ? null : GrpcTransport.headersWithRegion(region);
   }
 
   /** Returns this event loop's dispatcher, through which other protocols can also start calls. */
@@ -81,8 +90,11 @@ public final class GrpcHandler {
       GrpcTransport.reject(stream, BadHeaders.encoding(encoding));
       return;
     }
+    HeaderBlock responseHeaders =
+        regionHeaders != null && headers.contains(REGION) ? regionHeaders : GrpcTransport.HEADERS;
     GrpcTransport transport =
-        new GrpcTransport(stream, encoding.equals(GZIP), largeRequests, calls.loop());
+        new GrpcTransport(
+            stream, responseHeaders, encoding.equals(GZIP), largeRequests, calls.loop());
     // The certificate of a gateway in front of this member does not identify the gateway's clients.
     String user =
         certificateUser == null || headers.contains(FROM_GATEWAY) ? null : certificateUser;

@@ -5,6 +5,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
+import io.mooring.api.util.RegionHeader;
 import io.mooring.base.WireBuffer;
 import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
@@ -34,7 +35,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
 
   private static final List<String> RESPONSE_FIELDS =
       List.of(":status", "200", "content-type", CONTENT_TYPE);
-  private static final HeaderBlock HEADERS = HeaderBlock.of(RESPONSE_FIELDS.toArray(String[]::new));
+  static final HeaderBlock HEADERS = HeaderBlock.of(RESPONSE_FIELDS.toArray(String[]::new));
   private static final HeaderBlock OK = statusHeaders(List.of(), Trailers.OK);
 
   /** Pre-encoded, because most calls end with this status under overload. */
@@ -49,6 +50,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
           Code.INTERNAL, "grpc: compressed flag set with identity or empty encoding");
 
   private final ServerStream stream;
+  private final HeaderBlock responseHeaders;
   private final boolean gzip;
   private final int maxMessageBytes;
   private final MessageReader messages;
@@ -60,14 +62,28 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   /**
    * Creates the transport for one request.
    *
+   * @param responseHeaders sent before the first response message
    * @param gzip whether request messages may be compressed
    * @param largeRequests limits request messages
    */
-  GrpcTransport(ServerStream stream, boolean gzip, LargeRequestQueue largeRequests, Loop loop) {
+  GrpcTransport(
+      ServerStream stream,
+      HeaderBlock responseHeaders,
+      boolean gzip,
+      LargeRequestQueue largeRequests,
+      Loop loop) {
     this.stream = stream;
+    this.responseHeaders = responseHeaders;
     this.gzip = gzip;
     this.maxMessageBytes = largeRequests.maxMessageBytes();
     this.messages = new MessageReader(stream, largeRequests, loop, this);
+  }
+
+  /** Returns {@link #HEADERS} with the {@link RegionHeader} added. */
+  static HeaderBlock headersWithRegion(String region) {
+    List<String> fields = new ArrayList<>(RESPONSE_FIELDS);
+    Collections.addAll(fields, RegionHeader.NAME, region);
+    return HeaderBlock.of(fields.toArray(String[]::new));
   }
 
   // From the client to the call
@@ -168,7 +184,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
   @Override
   public Future<Void> writePart(WireBuffer part, int messageBytes) {
     if (!stream.responseStarted()) {
-      stream.writeHeaders(HEADERS, false);
+      stream.writeHeaders(responseHeaders, false);
     }
     return sendChunks(part, messageBytes > 0 ? messageBytes : NO_PREFIX, NOTHING);
   }
@@ -182,7 +198,7 @@ final class GrpcTransport implements CallTransport, ServerStream.Listener, Messa
 
   private Future<Void> send(WireBuffer message, Runnable progress) {
     if (!stream.responseStarted()) {
-      stream.writeHeaders(HEADERS, false);
+      stream.writeHeaders(responseHeaders, false);
     }
     int size = message.size();
     byte[] bytes = message.onlyChunk();

@@ -100,7 +100,8 @@ public final class WireFixture implements AutoCloseable {
                           new RequestMemoryLimiter(Limits.TXN_OPERATIONS, decodedMemory),
                           routes,
                           stats,
-                          new LeaderGate(loop, () -> leaderlessNs, ELECTION_TIMEOUT_NS));
+                          new LeaderGate(loop, () -> leaderlessNs, ELECTION_TIMEOUT_NS),
+                          /* region= */ "");
                   return new ClientHandlers(
                       handler,
                       new HttpRouter(
