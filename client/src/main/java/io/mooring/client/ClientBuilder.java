@@ -1,6 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.api.registry.NamespaceKeys;
+import io.mooring.api.registry.Regions;
 import io.mooring.client.internal.ClientSettings;
 import io.mooring.client.internal.Endpoint;
 import java.net.URI;
@@ -116,6 +117,22 @@ public final class ClientBuilder {
    */
   public ClientBuilder namespace(String name) {
     settings.namespace = new NamespaceKeys(name);
+    return this;
+  }
+
+  /**
+   * Sets the {@linkplain Registry#region region} in which the application runs. By default, the
+   * client takes it from the first of its endpoints that it finds to have a {@code --region}. Set
+   * it if the endpoints are in several regions, because the client tries them in random order. The
+   * region does not affect which endpoint the client uses.
+   *
+   * @param name 1 to 63 lowercase letters, digits and hyphens, not starting or ending with a hyphen
+   */
+  public ClientBuilder region(String name) {
+    if (!Regions.isValidName(name)) {
+      throw new IllegalArgumentException("the region " + Regions.NAME_RULE);
+    }
+    settings.region = name;
     return this;
   }
 

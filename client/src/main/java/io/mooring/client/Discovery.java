@@ -2,8 +2,10 @@ package io.mooring.client;
 
 import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.api.registry.OverrideValue;
+import io.mooring.api.registry.Regions;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.RegistryFormat.StoredInstance;
+import io.mooring.client.internal.CallbackMailbox;
 import io.mooring.client.internal.ServiceReference;
 import io.mooring.client.internal.Transport;
 import java.util.HashMap;
@@ -15,6 +17,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +25,9 @@ import org.jspecify.annotations.Nullable;
  * unavailable or rejects the watch, the discovery keeps the last known instances and continues to
  * retry. If no endpoint has a leader for the failover timeout, the first list is the last one that
  * a member knows.
+ *
+ * <p>If the client has a {@linkplain Registry#region region}, the list includes other regions'
+ * instances only while none is up in its own. To list them all, use {@link Registry#allRegions}.
  *
  * <p>Operator overrides are applied: drained instances are omitted, and overridden weights replace
  * the registered ones. For instances registered by another framework, this requires permission to
@@ -40,11 +46,17 @@ public final class Discovery implements AutoCloseable {
   private final MooringClient client;
   private final ServiceReference target;
   private final NamespaceKeys keys;
+  private final Supplier<String> region;
   private final Consumer<List<ServiceInstance>> listener;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
   /** Completes when the listener's first call has returned, or an empty list was withheld. */
   private final CompletableFuture<Void> firstListDelivered = new CompletableFuture<>();
+
+  /** Runs the update that is due when a running client learns its region. */
+  private final CallbackMailbox regionMailbox;
+
+  private final Runnable regionListener = this::onRegionLearned;
 
   /** Held while the watchers are replaced or closed. */
   private final Lock watchersLock = new ReentrantLock();
@@ -76,11 +88,17 @@ public final class Discovery implements AutoCloseable {
   private volatile @Nullable MooringException lookupFailure;
 
   Discovery(
-      MooringClient client, ServiceReference target, Consumer<List<ServiceInstance>> listener) {
+      MooringClient client,
+      ServiceReference target,
+      Supplier<String> region,
+      Consumer<List<ServiceInstance>> listener) {
     this.client = client;
     this.target = target;
     this.keys = new NamespaceKeys(target.namespace());
+    this.region = region;
     this.listener = listener;
+    regionMailbox = client.transport().newMailbox();
+    client.transport().region.addListener(regionListener);
     watchersLock.lock();
     try {
       watcher = watch(null);
@@ -167,9 +185,11 @@ public final class Discovery implements AutoCloseable {
   public CompletableFuture<Void> closeAsync() {
     close();
     Watcher currentOverridesWatcher = overridesWatcher;
+    CompletableFuture<Void> closed =
+        CompletableFuture.allOf(watcher.closeAsync(), regionMailbox.drained());
     return currentOverridesWatcher == null
-        ? watcher.closeAsync()
-        : CompletableFuture.allOf(watcher.closeAsync(), currentOverridesWatcher.closeAsync());
+        ? closed
+        : CompletableFuture.allOf(closed, currentOverridesWatcher.closeAsync());
   }
 
   /**
@@ -183,6 +203,7 @@ public final class Discovery implements AutoCloseable {
       ended.complete(null);
       firstListDelivered.completeExceptionally(
           new MooringException(Reason.CLOSED, "the discovery is closed"));
+      client.transport().region.removeListener(regionListener);
       watcher.close();
       Watcher currentOverridesWatcher = overridesWatcher;
       if (currentOverridesWatcher != null) {
@@ -222,6 +243,19 @@ public final class Discovery implements AutoCloseable {
     }
   }
 
+  private void onRegionLearned() {
+    regionMailbox.execute(() -> {
+      updateLock.lock();
+      try {
+        if (instances != null) {
+          update(() -> {});
+        }
+      } finally {
+        updateLock.unlock();
+      }
+    });
+  }
+
   /** Applies a change, and calls the listener if the list has changed. */
   private void update(Runnable change) {
     updateLock.lock();
@@ -243,15 +277,17 @@ public final class Discovery implements AutoCloseable {
             .map(entry -> entry.stored().withConsulDefault(entry.effective(), hasConsulWeights))
             .filter(instance -> instance.status() == ServiceInstance.Status.UP)
             .toList();
+    List<ServiceInstance> chosen =
+        Regions.choose(upInstances, region.get(), ServiceInstance::region);
     if (target.crossesNamespaces() && instances == null && upInstances.isEmpty()) {
       lookupFailure = target.notFound();
       if (firstListDelivered.complete(null)) {
         StepExecutor.warn("waiting for the first instance of " + target);
       }
-    } else if (!upInstances.equals(instances)) {
-      instances = upInstances;
+    } else if (!chosen.equals(instances)) {
+      instances = chosen;
       try {
-        listener.accept(upInstances);
+        listener.accept(chosen);
       } finally {
         firstListDelivered.complete(null);
       }

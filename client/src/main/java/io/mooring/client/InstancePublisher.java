@@ -3,6 +3,7 @@ package io.mooring.client;
 import io.mooring.api.registry.InstanceRecord;
 import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.api.registry.OverrideValue;
+import io.mooring.api.registry.Regions;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.ServiceInstance.Status;
 import java.util.ArrayList;
@@ -34,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  *   PAUSED    the backoff elapses                                      DUE
  *   SETTLED   a change (*), or the key is deleted or changes its lease DUE
  *
- *   (*)  to the registration, its override, or the client's lease
+ *   (*)  to the registration, its override, or the client's lease or region
  *   (**) the client is closed, or the registration is closed and was never stored
  * </pre>
  *
@@ -295,8 +296,17 @@ final class InstancePublisher {
 
   private PutAttempt newPutAttempt(ServiceInstance requested, Session session) {
     InstanceRecord own =
-        RegistryFormat.toRecord(requested, epoch.since()).copyCheckResults(checkResults);
+        RegistryFormat.toRecord(withRegion(requested), epoch.since())
+            .copyCheckResults(checkResults);
     return new PutAttempt(requested, own.toStoredForm(override), session);
+  }
+
+  /** Adds the client's region, unless the instance states its own. */
+  private ServiceInstance withRegion(ServiceInstance instance) {
+    String region = client.transport().region.name();
+    return region.isEmpty() || instance.metadata().containsKey(Regions.METADATA_KEY)
+        ? instance
+        : instance.toBuilder().metadata(Regions.METADATA_KEY, region).build();
   }
 
   private Txn ifUnchanged(Compare... extraConditions) {

@@ -61,6 +61,7 @@ final class RegistrationManager {
     this.keeper = keeper;
     this.ttlSeconds = ttlSeconds;
     this.steps = new StepExecutor(client.transport());
+    client.transport().region.addListener(() -> steps.run(this::rewriteAll));
   }
 
   CompletableFuture<Registration> register(ServiceInstance instance) {
@@ -245,7 +246,7 @@ final class RegistrationManager {
             recentLeaseIds.removeLast();
           }
           steps.then(opened.ended(), state -> onSessionEnded(opened, state), error -> {});
-          allPublishers().forEach(InstancePublisher::scheduleWrite);
+          rewriteAll();
         },
         error -> {
           closed |= error.reason() == Reason.CLOSED;
@@ -280,6 +281,10 @@ final class RegistrationManager {
   void onLeaseNotFound(Session gone) {
     gone.markLost();
     onSessionEnded(gone, Session.State.LOST);
+  }
+
+  private void rewriteAll() {
+    allPublishers().forEach(InstancePublisher::scheduleWrite);
   }
 
   private List<InstancePublisher> allPublishers() {

@@ -44,9 +44,16 @@ public final class Registry {
   private final MooringClient client;
   private final RegistrationManager registrationManager;
   private final NamespaceKeys keys;
+  private final boolean allRegions;
 
   Registry(MooringClient client, RegistrationManager registrationManager) {
+    this(client, registrationManager, /* allRegions= */ false);
+  }
+
+  private Registry(
+      MooringClient client, RegistrationManager registrationManager, boolean allRegions) {
     this.client = client;
+    this.allRegions = allRegions;
     this.registrationManager = registrationManager;
     this.keys = client.namespace();
   }
@@ -54,6 +61,26 @@ public final class Registry {
   /** Returns the name of this registry's {@linkplain ClientBuilder#namespace namespace}. */
   public String namespace() {
     return keys.name();
+  }
+
+  /**
+   * Returns the region whose instances {@link #discover} prefers. The client also records it in the
+   * {@code region} metadata of each instance that it registers, unless the instance has that key.
+   *
+   * <p>The client learns its region from the first response of an endpoint that has one, unless it
+   * is {@linkplain ClientBuilder#region set}, and keeps it after a failover. Until then, and in the
+   * {@link #allRegions} view, the result is empty.
+   */
+  public String region() {
+    return allRegions ? "" : client.transport().region.name();
+  }
+
+  /**
+   * Returns a view of this registry whose discoveries list the instances of every region, for
+   * example to find peers. Instances registered through the view still get the client's region.
+   */
+  public Registry allRegions() {
+    return new Registry(client, registrationManager, /* allRegions= */ true);
   }
 
   /**
@@ -89,7 +116,8 @@ public final class Registry {
    * the listener blocks, this discovery is not updated. Exceptions from the listener are logged.
    */
   public Discovery discover(String name, Consumer<List<ServiceInstance>> listener) {
-    return new Discovery(client, parse(name), Objects.requireNonNull(listener, "listener"));
+    return new Discovery(
+        client, parse(name), this::region, Objects.requireNonNull(listener, "listener"));
   }
 
   /**
@@ -110,8 +138,8 @@ public final class Registry {
   }
 
   /**
-   * Reads the instances of a service, regardless of status, sorted by ID. A key that does not
-   * contain a valid instance is logged and skipped.
+   * Reads the instances of a service, regardless of status and region, sorted by ID. A key that
+   * does not contain a valid instance is logged and skipped.
    */
   public CompletableFuture<List<ServiceInstance>> instances(String name) {
     ServiceReference target = parse(name);

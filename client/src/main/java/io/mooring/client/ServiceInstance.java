@@ -2,6 +2,7 @@ package io.mooring.client;
 
 import io.mooring.api.error.Secrets;
 import io.mooring.api.registry.OverrideValue;
+import io.mooring.api.registry.Regions;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.time.Duration;
@@ -180,6 +181,14 @@ public final class ServiceInstance {
     return Optional.ofNullable(metadata.get(ZONE));
   }
 
+  /**
+   * Returns the instance's {@linkplain Registry#region region}, which is its {@code region}
+   * metadata. If it is empty, the instance counts as local to every caller.
+   */
+  public String region() {
+    return metadata.getOrDefault(Regions.METADATA_KEY, "");
+  }
+
   /** Returns the status, which determines whether the instance takes traffic. */
   public Status status() {
     return status;
@@ -297,7 +306,8 @@ public final class ServiceInstance {
     /**
      * Sets one metadata entry. Setting the key {@code weight} or {@code zone} is equivalent to
      * calling {@link #weight} or {@link #zone}. The key {@code tags} is reserved for a
-     * comma-separated list.
+     * comma-separated list, and {@code region} replaces the client's {@linkplain Registry#region
+     * region}.
      */
     public Builder metadata(String key, String value) {
       Objects.requireNonNull(value, "value");

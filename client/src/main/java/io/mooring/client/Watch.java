@@ -69,8 +69,11 @@ public final class Watch {
     return new Watch(range, revision, withPrevKv, true);
   }
 
-  /** Like {@link #withListing}, but starts with a member's last state if there is no leader. */
-  Watch withLastKnownListing() {
+  /**
+   * Like {@link #withListing}, but if there is no leader, the first listing is the last state of a
+   * member or read replica. Once there is a leader, the watch delivers the difference.
+   */
+  public Watch withLastKnownListing() {
     return new Watch(range, revision, withPrevKv, true, true);
   }
 }

@@ -45,6 +45,7 @@ class ArgumentsTest {
     refuses("\"http://u:...\"", () -> MooringClient.builder().endpoints("http://u:sec,ret@a:1"));
     refuses("is plaintext", () -> MooringClient.connect("https://a:1", "http://b:1"));
     refuses("must be positive", () -> MooringClient.builder().timeout(Duration.ZERO));
+    refuses("the region must be 1 to 63", () -> MooringClient.builder().region("EU west"));
   }
 
   @Test

@@ -2,7 +2,10 @@ package io.mooring.client.internal;
 
 import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.api.registry.OverrideValue;
+import io.mooring.api.registry.Regions;
 import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
 
 /**
  * Exposes parts of the registry's stored format to framework adapters, using only JDK types. An
@@ -39,6 +42,13 @@ public final class AdapterFormat {
             NamespaceKeys.prefix(keys.serving(), service),
             NamespaceKeys.prefix(keys.standby(), service),
             NamespaceKeys.prefix(keys.overrides(), service));
+  }
+
+  /** Applies {@link Regions#choose} to an adapter's own instance type. */
+  public static <T> List<T> chooseByRegion(
+      List<T> up, String callerRegion, Function<T, Map<String, String>> metadataOf) {
+    return Regions.choose(
+        up, callerRegion, it -> metadataOf.apply(it).getOrDefault(Regions.METADATA_KEY, ""));
   }
 
   /** Returns whether {@code text} is a valid weight. */

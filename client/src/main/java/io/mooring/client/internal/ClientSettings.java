@@ -36,6 +36,9 @@ public final class ClientSettings implements Cloneable {
   public long sessionTtlSeconds = 15;
   public NamespaceKeys namespace = NamespaceKeys.DEFAULT;
 
+  /** The client's region, or empty to learn it; see {@link ClientRegion}. */
+  public String region = "";
+
   /**
    * The prefix of the marker keys for exactly-once writes, or null to use the namespace's default.
    */

@@ -6,6 +6,7 @@ import io.mooring.api.etcdserverpb.WatchCreateRequest;
 import io.mooring.api.etcdserverpb.WatchRequest;
 import io.mooring.api.etcdserverpb.WatchResponse;
 import io.mooring.api.health.HealthCheckRequest;
+import io.mooring.api.registry.Regions;
 import io.mooring.api.util.DirectConnection;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
@@ -73,6 +74,7 @@ final class Connection {
   private final Set<Exchange<?, ?>> exchanges = new LinkedHashSet<>();
   private final Promise<Throwable> retired = Promise.promise();
   private final Promise<Void> closed = Promise.promise();
+  private final Promise<String> region = Promise.promise();
   private @Nullable Throwable lastError;
   private Runnable cancelTick;
   private long clusterId;
@@ -111,6 +113,18 @@ final class Connection {
 
   Future<Void> closed() {
     return closed.future();
+  }
+
+  /**
+   * Returns a future for the member's region, which is empty if it has none. The future completes
+   * just before the connection's first response message is delivered.
+   */
+  Future<String> region() {
+    return region.future();
+  }
+
+  void onRegionHeader(@Nullable String value) {
+    region.tryComplete(value != null && Regions.isValidName(value) ? value : "");
   }
 
   /** Returns whether the other end is known to be a member, and not an HTTP/2 proxy. */

@@ -61,6 +61,12 @@ final class ConnectionManager {
     void onConnected(Connection connection);
 
     /**
+     * Called when a configured endpoint reports a region. Discovered members are left out, because
+     * they may be anywhere.
+     */
+    void onRegion(Endpoint endpoint, String region);
+
+    /**
      * Called when connecting to every member has failed. Used only with {@link
      * ClientSettings#failFast}.
      */
@@ -116,6 +122,8 @@ final class ConnectionManager {
 
   /** Whether a call was rejected for lack of a leader, and none that needs one was served since. */
   private boolean leaderless;
+
+  private long leaderlessSinceNs;
 
   private @Nullable Runnable cancelTimer;
 
@@ -205,12 +213,20 @@ final class ConnectionManager {
 
   /** Records that a member has rejected a call because it has no leader. */
   void onNoLeader() {
-    leaderless = true;
+    if (!leaderless) {
+      leaderless = true;
+      leaderlessSinceNs = System.nanoTime();
+    }
   }
 
   /** Returns whether the latest news from the cluster is that there is no leader. */
   boolean isLeaderless() {
     return leaderless;
+  }
+
+  /** Returns how long {@link #isLeaderless} has been true, or 0 if it is false. */
+  long leaderlessNs() {
+    return leaderless ? System.nanoTime() - leaderlessSinceNs : 0;
   }
 
   private void endFailover(long nowNs) {
@@ -379,6 +395,13 @@ final class ConnectionManager {
     members.forEach(each -> each.triedInRound = false);
     LOG.log(System.Logger.Level.DEBUG, () -> "connected to " + member.endpoint);
     adoptCluster(opened);
+    opened
+        .region()
+        .onSuccess(region -> {
+          if (member.configured && !region.isEmpty()) {
+            listener.onRegion(member.endpoint, region);
+          }
+        });
     if (previous != null) {
       previous.retire(new IOException("the client switched to another member"));
     }

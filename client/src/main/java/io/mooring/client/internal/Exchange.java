@@ -1,6 +1,7 @@
 package io.mooring.client.internal;
 
 import com.google.protobuf.MessageLite;
+import io.mooring.api.util.RegionHeader;
 import io.vertx.core.AsyncResult;
 import io.vertx.grpc.client.GrpcClient;
 import io.vertx.grpc.client.GrpcClientRequest;
@@ -56,6 +57,7 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
   private @Nullable List<Q> queuedRequests;
 
   private boolean unary;
+  private boolean askedForRegion;
   private boolean paused;
   private boolean ended;
 
@@ -116,6 +118,10 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
         // This header makes a partitioned member reject the call immediately, before proposing it.
         request.headers().set("hasleader", "true");
       }
+      if (!connection.region().isComplete()) {
+        askedForRegion = true;
+        request.headers().set(RegionHeader.NAME, RegionHeader.QUERY);
+      }
       if (singleRequest != null) {
         request.end(singleRequest);
       } else {
@@ -140,6 +146,10 @@ final class Exchange<Q extends MessageLite, R extends MessageLite> {
     grpcResponse.invalidMessageHandler(this::abort);
     grpcResponse.exceptionHandler(this::abort);
     grpcResponse.handler(message -> {
+      if (askedForRegion) {
+        askedForRegion = false;
+        connection.onRegionHeader(grpcResponse.headers().get(RegionHeader.NAME));
+      }
       if (!ended) {
         observer.onMessage(message);
       }

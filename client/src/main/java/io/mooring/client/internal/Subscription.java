@@ -119,8 +119,17 @@ public final class Subscription {
    * lack of a leader. That listing stays pending, and later delivers the difference.
    */
   public void allowStaleStart() {
-    transport.loop.execute(
-        () -> transport.loop.schedule(transport.settings.failoverTimeoutNs, this::startStale));
+    transport.loop.execute(() -> {
+      // Time already spent without a leader counts, so that lookups during a partition are quick.
+      // The listing always gets a head start, because the outage may have ended unnoticed.
+      long timeoutNs = transport.settings.failoverTimeoutNs;
+      long remainingNs = timeoutNs - transport.connectionManager.leaderlessNs();
+      transport.loop.schedule(Math.max(remainingNs, timeoutNs / 8), this::startStale);
+    });
+  }
+
+  private void retryStaleStart() {
+    transport.loop.schedule(transport.settings.failoverTimeoutNs, this::startStale);
   }
 
   private void startStale() {
@@ -131,7 +140,7 @@ public final class Subscription {
       RangeRequest request = range.rangeRequest().setSerializable(true).build();
       listStale(new Pager(transport, request, true), range.new Listing());
     } else {
-      allowStaleStart();
+      retryStaleStart();
     }
   }
 
@@ -144,7 +153,7 @@ public final class Subscription {
                 return;
               }
               if (error != null) {
-                allowStaleStart(); // only the pending listing may fail the watch
+                retryStaleStart(); // only the pending listing may fail the watch
                 return;
               }
               page.forEach(listing::add);

@@ -42,6 +42,7 @@ public final class Transport {
   private static final long CLOSE_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
 
   public final Stats stats = new Stats();
+  public final ClientRegion region;
 
   final ClientSettings settings;
   final ClientLoop loop;
@@ -80,6 +81,7 @@ public final class Transport {
   public Transport(ClientSettings settings) {
     this.settings = settings;
     List<Endpoint> endpoints = endpoints(settings);
+    region = new ClientRegion(settings);
     authenticator = new Authenticator(this, settings);
     loop = new ClientLoop(settings.vertx);
     try {
@@ -660,6 +662,11 @@ public final class Transport {
           listMembers(Rpc.SERIALIZABLE_MEMBER_LIST, MemberListRequest.getDefaultInstance());
         }
       }
+    }
+
+    @Override
+    public void onRegion(Endpoint endpoint, String reported) {
+      region.onReported(endpoint, reported);
     }
 
     @Override

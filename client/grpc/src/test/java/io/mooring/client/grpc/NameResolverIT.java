@@ -66,7 +66,7 @@ class NameResolverIT {
 
   private void open(MooringCluster cluster, Duration timeout) {
     String endpoint = cluster.clientUrls().get(0).toString();
-    mooring = MooringClient.builder().endpoints(endpoint).timeout(timeout).build();
+    mooring = MooringClient.builder().endpoints(endpoint).region("us").timeout(timeout).build();
     provider = MooringNameResolverProvider.create(mooring.registry());
     NameResolverRegistry.getDefaultRegistry().register(provider);
     channel =
@@ -126,6 +126,20 @@ class NameResolverIT {
 
     a.setStatus(ServiceInstance.Status.UP).join();
     awaitAnswers("a");
+  }
+
+  @Test
+  void callsLeaveTheRegionOnlyWhileItHasNoInstance() throws IOException {
+    register(
+        ServiceInstance.builder("pay", "grpc://127.0.0.1:" + server("far"))
+            .metadata("region", "eu"));
+    Registration near =
+        register(ServiceInstance.builder("pay", "grpc://127.0.0.1:" + server("near")));
+    awaitAnswers("near");
+    near.setStatus(ServiceInstance.Status.DOWN).join();
+    awaitAnswers("far");
+    near.setStatus(ServiceInstance.Status.UP).join();
+    awaitAnswers("near");
   }
 
   @Test

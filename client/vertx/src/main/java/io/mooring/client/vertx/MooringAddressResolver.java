@@ -4,6 +4,7 @@ import io.mooring.client.Discovery;
 import io.mooring.client.MooringException;
 import io.mooring.client.Registry;
 import io.mooring.client.ServiceInstance;
+import io.mooring.client.internal.AdapterFormat;
 import io.mooring.client.vertx.internal.VertxFutures;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -129,18 +130,18 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
     public Future<Service<E>> resolve(MooringAddress address, EndpointBuilder<E, Server> builder) {
       Discovery discovery;
       try {
-        discovery = discoveries.computeIfAbsent(address.service(), registry::discover);
+        discovery = discoveries.computeIfAbsent(address.service(), registry.allRegions()::discover);
       } catch (RuntimeException e) {
         return Future.failedFuture(e);
       }
       return Future.fromCompletionStage(discovery.ready(), vertx.getOrCreateContext())
-          .map(first -> new Service<>(address, discovery, builder))
+          .map(first -> new Service<>(registry, address, discovery, builder))
           .recover(failure -> {
             Throwable cause = VertxFutures.cause(failure);
             if (cause instanceof MooringException error
                 && error.reason() == MooringException.Reason.NOT_FOUND) {
               // Keep the watch, or every request would start one until the service is up.
-              return Future.succeededFuture(new Service<>(address, discovery, builder));
+              return Future.succeededFuture(new Service<>(registry, address, discovery, builder));
             }
             forgetIfEmpty(address.service(), discovery);
             return Future.failedFuture(
@@ -169,38 +170,47 @@ public final class MooringAddressResolver implements AddressResolver<MooringAddr
 
   /** One client's view of a service, rebuilt when a request finds that the list has changed. */
   private static final class Service<E> {
-    private record Snapshot<E>(List<ServiceInstance> instances, E servers) {}
+    private record Snapshot<E>(List<ServiceInstance> instances, String region, E servers) {}
 
+    private final Registry registry;
     private final MooringAddress address;
     private final Discovery discovery;
     private final EndpointBuilder<E, Server> emptyBuilder;
     private volatile Snapshot<E> snapshot;
 
-    Service(MooringAddress address, Discovery discovery, EndpointBuilder<E, Server> emptyBuilder) {
+    Service(
+        Registry registry,
+        MooringAddress address,
+        Discovery discovery,
+        EndpointBuilder<E, Server> emptyBuilder) {
+      this.registry = registry;
       this.address = address;
       this.discovery = discovery;
       this.emptyBuilder = emptyBuilder;
-      snapshot = new Snapshot<>(List.of(), emptyBuilder.build());
+      snapshot = new Snapshot<>(List.of(), "", emptyBuilder.build());
     }
 
     @SuppressWarnings("ReferenceEquality") // Each change is a new list.
     E servers() {
       Snapshot<E> last = snapshot;
       List<ServiceInstance> instances = instancesOf(discovery);
-      if (instances == last.instances()) {
+      String region = registry.region();
+      if (instances == last.instances() && region.equals(last.region())) {
         return last.servers();
       }
+      // Local instances without the address's scheme must not hide other regions' that have it.
+      List<ServiceInstance> usable =
+          instances.stream().filter(it -> address.endpointOf(it).isPresent()).toList();
       EndpointBuilder<E, Server> builder = emptyBuilder;
-      for (ServiceInstance instance : instances) {
-        URI url = address.endpointOf(instance).orElse(null);
-        if (url != null) {
-          // Using the instance ID as the key makes consistent hashing agree across processes.
-          builder =
-              builder.addServer(new Server(socketAddressOf(url), instance.weight()), instance.id());
-        }
+      for (ServiceInstance instance :
+          AdapterFormat.chooseByRegion(usable, region, ServiceInstance::metadata)) {
+        URI url = address.endpointOf(instance).orElseThrow();
+        // Using the instance ID as the key makes consistent hashing agree across processes.
+        builder =
+            builder.addServer(new Server(socketAddressOf(url), instance.weight()), instance.id());
       }
       E servers = builder.build();
-      snapshot = new Snapshot<>(instances, servers);
+      snapshot = new Snapshot<>(instances, region, servers);
       return servers;
     }
 

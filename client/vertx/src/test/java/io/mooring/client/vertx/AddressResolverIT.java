@@ -46,6 +46,7 @@ class AddressResolverIT {
     mooring =
         MooringClient.builder()
             .endpoints(cluster.clientUrls().get(0).toString())
+            .region("us")
             .timeout(Duration.ofMinutes(1))
             .build();
     resolver = MooringAddressResolver.create(mooring.registry());
@@ -92,6 +93,30 @@ class AddressResolverIT {
     register(ServiceInstance.builder("pay", httpServer("b")));
 
     soon().ignoreExceptions().until(() -> answers(4), Set.of("a", "b")::equals);
+  }
+
+  @Test
+  void requestsLeaveTheRegionOnlyWhileItHasNoInstanceWithTheScheme() {
+    String far = httpServer("far");
+    register(
+        ServiceInstance.builder("pay", far)
+            .endpoint(far.replace("http", "admin"))
+            .metadata("region", "eu"));
+    Registration near = register(ServiceInstance.builder("pay", httpServer("near")));
+    assertThat(answers(4)).containsExactly("near");
+    RequestOptions admin = new RequestOptions().setServer(MooringAddress.of("pay", "admin"));
+    assertThat(
+            http.request(admin).compose(it -> it.send().compose(HttpClientResponse::body)).await())
+        .hasToString("far");
+
+    near.setStatus(ServiceInstance.Status.DOWN).join();
+    soon().until(() -> answers(4), Set.of("far")::equals);
+    near.setStatus(ServiceInstance.Status.UP).join();
+    soon().until(() -> answers(4), Set.of("near")::equals);
+
+    resolver = MooringAddressResolver.create(mooring.registry().allRegions());
+    http = vertx.httpClientBuilder().withAddressResolver(resolver).build();
+    assertThat(answers(4)).containsExactlyInAnyOrder("near", "far");
   }
 
   @Test

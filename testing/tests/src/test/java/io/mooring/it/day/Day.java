@@ -123,6 +123,7 @@ final class Day implements AutoCloseable {
     if (isReplica(member)) {
       flags.add("--read-replica");
     }
+    flags.add("--region=" + region());
     Stream.of(Api.values()).forEach(api -> flags.addAll(api.flags(this, member)));
     Program program =
         Program.mooring(ENGINES.get(member), flags.toArray(String[]::new)).withJvmFlags("-Xmx256m");
@@ -240,6 +241,11 @@ final class Day implements AutoCloseable {
 
   boolean prevents(Operation operation) {
     return conditions.stream().anyMatch(condition -> condition.prevents(operation));
+  }
+
+  /** Returns the region of every process, which is empty unless there is a read replica. */
+  String region() {
+    return isUnder(Condition.READ_REPLICA) ? "eu" : "";
   }
 
   boolean serves(Api api) {

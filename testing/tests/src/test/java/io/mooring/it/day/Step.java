@@ -21,6 +21,7 @@ import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Op;
 import io.mooring.client.Put;
+import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.Txn;
 import io.mooring.client.Watch;
@@ -331,6 +332,25 @@ enum Step {
           .containsExactlyInAnyOrder(1, 10);
       plain.deregister().run();
       Api.send(http, "PUT agent/service/deregister/large", "");
+    }
+  },
+
+  /** A Java client learns its region, if there is one, and leaves it only when it must. */
+  CALL_LOCAL_INSTANCES {
+    @Override
+    void run(Day day) {
+      ServiceInstance far =
+          ServiceInstance.builder("maps", "http://127.0.0.1:1").metadata("region", "asia").build();
+      Instance near = register(day, Api.GRPC, FOLLOWER, "maps", ALL_DAY);
+      try (Registration registration = day.store(LEADER).register(far);
+          Discovery maps = day.store(FOLLOWER).discover("maps")) {
+        assertThat(maps.instances())
+            .map(ServiceInstance::region)
+            .hasSameElementsAs(
+                day.region().isEmpty() ? List.of("", "asia") : List.of(day.region()));
+        near.deregister().run();
+        await("failover").until(maps::instances, List.of(far)::equals);
+      }
     }
   },
 
