@@ -13,10 +13,13 @@ import org.springframework.cloud.client.discovery.DiscoveryClient;
  */
 final class BlockingDiscovery implements DiscoveryClient {
   private final LiveServices services;
+  private final InstanceSelector selector;
   private final @Nullable DiscoveryClient eureka;
 
-  BlockingDiscovery(LiveServices services, @Nullable DiscoveryClient eureka) {
+  BlockingDiscovery(
+      LiveServices services, InstanceSelector selector, @Nullable DiscoveryClient eureka) {
     this.services = services;
+    this.selector = selector;
     this.eureka = eureka;
   }
 
@@ -28,7 +31,7 @@ final class BlockingDiscovery implements DiscoveryClient {
   @Override
   public List<ServiceInstance> getInstances(String serviceId) {
     List<ServiceInstance> inEureka = eureka == null ? List.of() : eureka.getInstances(serviceId);
-    return Ejection.filter(await(EurekaCoexistence.union(services.instances(serviceId), inEureka)));
+    return selector.select(await(EurekaCoexistence.union(services.instances(serviceId), inEureka)));
   }
 
   @Override

@@ -35,7 +35,7 @@ final class LiveServices implements AutoCloseable {
   private final ConcurrentMap<String, Service> services = new ConcurrentHashMap<>();
 
   LiveServices(MooringClient client, Runnable onChange) {
-    this.registry = client.registry();
+    this.registry = client.registry().allRegions(); // InstanceSelector applies the region
     this.onChange = onChange;
     this.names = new ServiceNames(client, onChange);
   }

@@ -66,9 +66,16 @@ public final class MooringAutoConfiguration {
     }
 
     @Bean
+    InstanceSelector mooringInstanceSelector(MooringClient client, MooringProperties properties) {
+      return new InstanceSelector(
+          properties.allRegions() ? client.registry().allRegions() : client.registry());
+    }
+
+    @Bean
     @ConditionalOnProperty(name = "spring.cloud.discovery.blocking.enabled", matchIfMissing = true)
-    DiscoveryClient mooringDiscoveryClient(LiveServices services, ApplicationContext context) {
-      return new BlockingDiscovery(services, EurekaCoexistence.discoveryClient(context));
+    DiscoveryClient mooringDiscoveryClient(
+        LiveServices services, InstanceSelector selector, ApplicationContext context) {
+      return new BlockingDiscovery(services, selector, EurekaCoexistence.discoveryClient(context));
     }
 
     /**
@@ -97,8 +104,9 @@ public final class MooringAutoConfiguration {
   static class ReactiveDiscoveryConfiguration {
     @Bean
     ReactiveDiscoveryClient mooringReactiveDiscoveryClient(
-        LiveServices services, ApplicationContext context) {
-      return new ReactiveDiscovery(services, EurekaCoexistence.reactiveDiscoveryClient(context));
+        LiveServices services, InstanceSelector selector, ApplicationContext context) {
+      return new ReactiveDiscovery(
+          services, selector, EurekaCoexistence.reactiveDiscoveryClient(context));
     }
   }
 

@@ -18,6 +18,10 @@ import org.springframework.util.StringUtils;
  * @param endpoints Members to connect to initially, each as host:port or a URL.
  * @param namespace Namespace in which the application registers, discovers services and reads its
  *     configuration.
+ * @param region Region in which the application runs. Defaults to the region of the first endpoint
+ *     that it reaches.
+ * @param allRegions Whether to discover and call the instances of every region, even while some are
+ *     up in the application's own.
  * @param discoverMembers Whether to also use the URLs that the members advertise.
  * @param followAnyCluster Whether to switch to any cluster at the endpoints once the first one is
  *     gone, instead of only to a restore at the same addresses.
@@ -36,6 +40,8 @@ import org.springframework.util.StringUtils;
 record MooringProperties(
     @DefaultValue("localhost:2379") List<String> endpoints,
     @DefaultValue("default") String namespace,
+    @Nullable String region,
+    @DefaultValue("false") boolean allRegions,
     @DefaultValue("true") boolean discoverMembers,
     @DefaultValue("false") boolean followAnyCluster,
     @DefaultValue("10s") Duration timeout,
@@ -137,6 +143,9 @@ record MooringProperties(
             .timeout(timeout)
             .failoverTimeout(failoverTimeout)
             .sessionTtl(sessionTtl);
+    if (region != null && !region.isEmpty()) {
+      builder.region(region);
+    }
     if (service != null) {
       builder.exactlyOncePrefix(AdapterFormat.markerPrefix(namespace, service));
     }

@@ -9,10 +9,13 @@ import reactor.core.publisher.Mono;
 /** The reactive discovery client. Each subscription emits the current list and then completes. */
 final class ReactiveDiscovery implements ReactiveDiscoveryClient {
   private final LiveServices services;
+  private final InstanceSelector selector;
   private final @Nullable ReactiveDiscoveryClient eureka;
 
-  ReactiveDiscovery(LiveServices services, @Nullable ReactiveDiscoveryClient eureka) {
+  ReactiveDiscovery(
+      LiveServices services, InstanceSelector selector, @Nullable ReactiveDiscoveryClient eureka) {
     this.services = services;
+    this.selector = selector;
     this.eureka = eureka;
   }
 
@@ -29,7 +32,7 @@ final class ReactiveDiscovery implements ReactiveDiscoveryClient {
         .flatMap(eurekaInstances ->
             Mono.fromFuture(
                 EurekaCoexistence.union(services.instances(serviceId), eurekaInstances)))
-        .flatMapIterable(Ejection::filter);
+        .flatMapIterable(selector::select);
   }
 
   @Override

@@ -46,6 +46,9 @@ final class ServiceNames implements AutoCloseable {
   /** A service's own role may not list all services, so a denial is normal and usually lasts. */
   private static final int DENIED_RETRY_DELAY_S = 60;
 
+  /** The confirming read needs a leader, so the first caller waits only this long for it. */
+  private static final int FIRST_READ_WAIT_S = 2;
+
   private final MooringClient client;
   private final Runnable onChange;
   private final List<Directory> directories;
@@ -77,7 +80,9 @@ final class ServiceNames implements AutoCloseable {
       firstAttempt =
           CompletableFuture.allOf(
                   directories.stream().map(Directory::watch).toArray(CompletableFuture<?>[]::new))
-              .thenCompose(listed -> refresh(client.registry()::services));
+              .thenCompose(listed ->
+                  refresh(client.registry()::services)
+                      .completeOnTimeout(null, FIRST_READ_WAIT_S, TimeUnit.SECONDS));
     }
     return firstAttempt.handle((read, failure) -> names());
   }
@@ -169,7 +174,7 @@ final class ServiceNames implements AutoCloseable {
         if (closed) {
           return CompletableFuture.completedFuture(null);
         }
-        watcher = client.watch(Watch.prefix(prefix).withListing(), this);
+        watcher = client.watch(Watch.prefix(prefix).withLastKnownListing(), this);
         return watcher.ready().whenComplete((listed, failure) -> report(failure));
       }
     }

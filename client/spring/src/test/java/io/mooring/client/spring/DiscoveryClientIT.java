@@ -5,11 +5,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.client.Delete;
+import io.mooring.client.MooringClient;
 import io.mooring.client.Put;
 import io.mooring.client.Registration;
 import io.mooring.client.ServiceInstance;
 import io.mooring.client.ServiceInstance.Status;
 import io.mooring.client.Txn;
+import io.mooring.testkit.MooringCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.ConnectException;
@@ -19,6 +21,7 @@ import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.UnknownHostException;
+import java.time.Duration;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
@@ -29,6 +32,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
+import org.springframework.cloud.client.discovery.ReactiveDiscoveryClient;
 import org.springframework.cloud.client.discovery.event.HeartbeatEvent;
 import org.springframework.cloud.client.loadbalancer.LoadBalancerClient;
 import org.springframework.context.ConfigurableApplicationContext;
@@ -168,6 +172,62 @@ class DiscoveryClientIT extends StarterFixture {
     assertThat(chosen(balancer)).hasSize(1).doesNotContain(refused);
     fail(balancer, new ConnectException());
     assertThat(chosen(balancer)).hasSize(2);
+  }
+
+  @Test
+  void callsStayInTheRegionUntilItsLastInstanceIsEjectedOrDown() {
+    register(ServiceInstance.builder("pay", "http://far:1").metadata("region", "eu").zone("a"));
+    ServiceInstance.Builder near = ServiceInstance.builder("pay", "http://near:1").zone("b");
+    Registration local = register(near.metadata("region", "us"));
+    ConfigurableApplicationContext context =
+        run(
+            shop()
+                .properties(
+                    "mooring.region=us",
+                    "mooring.ejection-time=1h",
+                    "spring.cloud.loadbalancer.configurations=zone-preference",
+                    "spring.cloud.loadbalancer.zone=a"));
+    LoadBalancerClient balancer = context.getBean(LoadBalancerClient.class);
+    awaitStatuses(Status.UP);
+    assertThat(mooring.blocking().instances("shop"))
+        .map(ServiceInstance::region)
+        .containsOnly("us");
+    assertThat(chosen(balancer)).containsExactly("http://near:1");
+    assertThat(context.getBean(ReactiveDiscoveryClient.class).getInstances("pay").toIterable())
+        .map(instance -> instance.getHost())
+        .containsExactly("near");
+
+    fail(balancer, new ConnectException());
+    assertThat(chosen(balancer)).containsExactly("http://far:1");
+    local.update(near.version("2").build()).join(); // any change ends the ejection
+    soon().until(() -> chosen(balancer), Set.of("http://near:1")::equals);
+    local.setStatus(Status.DOWN).join();
+    soon().until(() -> chosen(balancer), Set.of("http://far:1")::equals);
+  }
+
+  @Test
+  void anApplicationCanAskForAllRegions() {
+    register(ServiceInstance.builder("pay", "http://far:1").metadata("region", "eu"));
+    register(ServiceInstance.builder("pay", "http://near:1").metadata("region", "us"));
+    ConfigurableApplicationContext context =
+        run(application("mooring.region=us", "mooring.all-regions=true"));
+    assertThat(chosen(context.getBean(LoadBalancerClient.class))).hasSize(2);
+  }
+
+  @Test
+  void servicesAreListedWithoutALeader() {
+    try (MooringCluster cluster = MooringCluster.builder().readReplicas(1).start();
+        MooringClient client =
+            MooringClient.builder()
+                .endpoints(cluster.readReplicas().getFirst().clientUrl().toString())
+                .timeout(Duration.ofMinutes(1))
+                .build();
+        ServiceNames names = new ServiceNames(client, () -> {})) {
+      client.blocking().put("/services/pay/1", "");
+      client.blocking().get("/services/pay/1"); // waits until the replica has the key
+      cluster.partition(cluster.readReplicas().getFirst());
+      assertThat(names.get().join()).containsExactly("pay");
+    }
   }
 
   @Test
