@@ -91,8 +91,9 @@ class RegionClientsTest {
     MooringClient client = connect(builder("a"));
     register(client, instance("pay", "far").metadata("region", "asia"));
     register(client, instance("pay", "near"));
-    register(client, instance("stock", "far").metadata("region", "asia"));
-    register(client, instance("stock", "near").metadata("region", "eu"));
+    MooringClient other = connect(builder("a").region("asia")); // has no reason to write again
+    register(other, instance("stock", "far"));
+    register(other, instance("stock", "near").metadata("region", "eu"));
     Discovery pay = client.blocking().discover("pay");
     Discovery unchanged = client.blocking().discover("stock");
     assertThat(names(pay.instances())).containsExactly("asia/far", "/near");
