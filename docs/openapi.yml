@@ -536,6 +536,7 @@ components:
       required: [prefixes]
       properties:
         prefixes: {type: array, items: {type: string, description: LAYOUT=PREFIX}}
+        region: {type: string, description: The member's --region. Absent if it has none.}
     TargetGroups:
       type: array
       items:

@@ -416,7 +416,8 @@ final class MemberStartup {
             new Catalogue.Settings(
                 settings.sources(),
                 opened.ledger.account(MemoryUse.CATALOGUE).capacityBytes(),
-                settings.orphanRetentionNs()),
+                settings.orphanRetentionNs(),
+                config.region()),
             opened.ledger.account(MemoryUse.EVENTS),
             core.apply()::view,
             opened.clock::unixMs,

@@ -2,6 +2,7 @@ package io.mooring.api.registry;
 
 import java.util.List;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /**
  * Region names, and the rule that keeps calls in their region. The client and the members share
@@ -14,6 +15,9 @@ public final class Regions {
 
   /** The metadata key that holds an instance's region. */
   public static final String METADATA_KEY = "region";
+
+  /** Takes the place of a datacenter in a DNS name or Consul query, to ask for every region. */
+  public static final String ALL_DATACENTER = "all-regions";
 
   /** Completes an error message that starts with the name of the setting. */
   public static final String NAME_RULE =
@@ -35,14 +39,27 @@ public final class Regions {
    */
   public static <T> List<T> choose(
       List<T> up, String callerRegion, Function<? super T, String> regionOf) {
-    if (callerRegion.isEmpty()) {
-      return up;
-    }
-    List<T> local = up.stream().filter(it -> isLocal(regionOf.apply(it), callerRegion)).toList();
-    return local.isEmpty() || local.size() == up.size() ? up : local;
+    return choose(up, any -> true, callerRegion, regionOf);
   }
 
-  private static boolean isLocal(String region, String callerRegion) {
+  /**
+   * Like the other overload, for a list that also shows instances that are not up. Returns the
+   * local instances in any status if one of them is up, and otherwise all instances.
+   */
+  public static <T> List<T> choose(
+      List<T> all,
+      Predicate<? super T> isUp,
+      String callerRegion,
+      Function<? super T, String> regionOf) {
+    if (callerRegion.isEmpty()) {
+      return all;
+    }
+    List<T> local = all.stream().filter(it -> isLocal(regionOf.apply(it), callerRegion)).toList();
+    return local.size() < all.size() && local.stream().anyMatch(isUp) ? local : all;
+  }
+
+  /** Returns whether an instance in {@code region} is local to a caller that has a region. */
+  public static boolean isLocal(String region, String callerRegion) {
     return region.isEmpty() || region.equals(callerRegion);
   }
 }

@@ -85,8 +85,10 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
    * @param maxBytes the limit on the catalog's heap usage
    * @param orphanRetentionNs how long an override is kept after its instance is gone; 0 keeps it
    *     forever
+   * @param region the region of this process; empty if it has none
    */
-  public record Settings(List<Source> sources, long maxBytes, long orphanRetentionNs) {}
+  public record Settings(
+      List<Source> sources, long maxBytes, long orphanRetentionNs, String region) {}
 
   private sealed interface Work {}
 
@@ -108,6 +110,7 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   private final Sources sources;
   private final long maxBytes;
   private final long orphanRetentionNs;
+  private final String region;
   private final MemoryAccount queueMemory;
   private final Supplier<View> store;
   private final LongSupplier unixMs;
@@ -165,12 +168,13 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
         new Sources(Stream.concat(configuredSources.stream(), Nodes.SOURCES.stream()).toList());
     this.maxBytes = settings.maxBytes();
     this.orphanRetentionNs = settings.orphanRetentionNs();
+    this.region = settings.region();
     this.queueMemory = eventMemory.subaccount(Math.min(Limits.CATALOGUE_QUEUE_BYTES, maxBytes / 4));
     this.store = store;
     this.unixMs = unixMs;
     this.index =
         new CatalogueIndex(
-            sources, maxBytes, unixMs, key -> Reloader.newestVersion(store.get(), key));
+            sources, region, maxBytes, unixMs, key -> Reloader.newestVersion(store.get(), key));
     this.thread = new ScheduledThreadPoolExecutor(1, task -> Threads.daemon(threadName, task));
     thread.setKeepAliveTime(THREAD_KEEP_ALIVE_SECONDS, TimeUnit.SECONDS);
     thread.allowCoreThreadTimeOut(true);
@@ -259,6 +263,11 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
   /** Returns {@link Settings#orphanRetentionNs}. */
   public long orphanRetentionNs() {
     return orphanRetentionNs;
+  }
+
+  /** Returns {@link Settings#region}. */
+  public String region() {
+    return region;
   }
 
   @Override

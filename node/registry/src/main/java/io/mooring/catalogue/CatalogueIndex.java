@@ -47,6 +47,7 @@ import org.jspecify.annotations.Nullable;
 public final class CatalogueIndex {
 
   private final Sources sources;
+  private final String region;
   private final LongSupplier unixMs;
   private final Function<byte[], @Nullable Version> store;
   private final NamespaceShares shares;
@@ -83,7 +84,12 @@ public final class CatalogueIndex {
 
   /** Creates an empty index that has no backing store and does not timestamp its changes. */
   public CatalogueIndex(List<Source> sources, long maxBytes) {
-    this(new Sources(sources), maxBytes, () -> 0, key -> null);
+    this(sources, "", maxBytes);
+  }
+
+  /** Like the other overload, for a process in a region. */
+  public CatalogueIndex(List<Source> sources, String region, long maxBytes) {
+    this(new Sources(sources), region, maxBytes, () -> 0, key -> null);
   }
 
   /**
@@ -93,11 +99,13 @@ public final class CatalogueIndex {
    */
   CatalogueIndex(
       Sources sources,
+      String region,
       long maxBytes,
       LongSupplier unixMs,
       Function<byte[], @Nullable Version> store) {
     long unitBytes = maxBytes / 32;
     this.sources = sources;
+    this.region = region;
     this.unixMs = unixMs;
     this.store = store;
     this.shares = new NamespaceShares(23 * unitBytes, 4 * unitBytes);
@@ -406,7 +414,8 @@ public final class CatalogueIndex {
     }
     shares.add(service.namespace(), growthBytes(service, before, next));
     ServiceEditor editor =
-        edited.computeIfAbsent(service, name -> new ServiceEditor(name, published.service(name)));
+        edited.computeIfAbsent(
+            service, name -> new ServiceEditor(name, published.service(name), region));
     boolean hadConsulWeights = editor.hasConsulWeights();
     Instance after = next == null ? null : next.withConsulDefault(hadConsulWeights);
     int countDelta = service.containsNodes() ? 0 : 1;
@@ -511,15 +520,17 @@ public final class CatalogueIndex {
     TreeReader<Instance> instances = instancesOf(service);
     long others = (instances == null ? 0 : instances.size()) - (before == null ? 0 : 1);
     long serviceBytes = others == 0 ? ServiceEditor.sizeBytes(service) : 0;
-    return sizeBytes(after, serviceBytes) - sizeBytes(before, serviceBytes);
+    long localBytes = region.isEmpty() ? 0 : serviceBytes + ServiceEditor.LOCAL_INSTANCE_BYTES;
+    long overheadBytes = serviceBytes + localBytes;
+    return sizeBytes(after, overheadBytes) - sizeBytes(before, overheadBytes);
   }
 
-  private static long sizeBytes(@Nullable Instance instance, long serviceBytes) {
+  private static long sizeBytes(@Nullable Instance instance, long overheadBytes) {
     if (instance == null) {
       return 0;
     }
     InstanceOverride override = instance.override();
-    return serviceBytes + instance.sizeBytes() + (override == null ? 0 : override.sizeBytes());
+    return overheadBytes + instance.sizeBytes() + (override == null ? 0 : override.sizeBytes());
   }
 
   /**

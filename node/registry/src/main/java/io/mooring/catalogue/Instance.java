@@ -2,9 +2,11 @@ package io.mooring.catalogue;
 
 import io.mooring.api.registry.ConsulWeight;
 import io.mooring.api.registry.InstanceRecord;
+import io.mooring.api.registry.Regions;
 import io.mooring.base.Check;
 import io.mooring.config.catalogue.Layout;
 import io.mooring.config.catalogue.Source;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +32,8 @@ public final class Instance {
    * The heap size of this object, its IP address, two array headers and its entries in two trees.
    */
   static final int FIXED_BYTES = 184;
+
+  private static final byte[] REGION_KEY = Regions.METADATA_KEY.getBytes(StandardCharsets.UTF_8);
 
   private final byte[] key;
   private final Source source;
@@ -253,6 +257,11 @@ public final class Instance {
   /** Returns the metadata, sorted by key. */
   public Map<String, String> metadata() {
     return PackedDetails.metadata(details);
+  }
+
+  /** Returns the region in the metadata, or an empty string if there is none. */
+  public String region() {
+    return PackedDetails.metadataValue(details, REGION_KEY);
   }
 
   /** Returns whether the version, a URL or a metadata value matches. */

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.registry.InstanceRecord;
 import io.mooring.api.registry.OverrideValue;
+import io.mooring.api.registry.Regions;
 import io.mooring.base.Limits;
 import io.vertx.core.json.JsonObject;
 import java.util.Collection;
@@ -121,6 +122,30 @@ public final class InstanceDraft {
   /** Returns the metadata, whose values are strings. Changes to the returned object are stored. */
   public JsonObject metadata() {
     return record.editMetadata();
+  }
+
+  /**
+   * Records the region of an instance that is being registered, unless it states one or this
+   * process has none. An instance that registers again on the same host keeps its region, because
+   * its client may have failed over to another region's endpoint.
+   *
+   * @param processRegion the region of this process; empty if it has none
+   * @param earlier the registration that this one replaces, or null
+   */
+  public InstanceDraft recordRegion(String processRegion, @Nullable InstanceDraft earlier) {
+    if (!processRegion.isEmpty() && !metadata().containsKey(Regions.METADATA_KEY)) {
+      String kept =
+          earlier != null && earlier.host().equals(host())
+              ? earlier.record.metadata().getOrDefault(Regions.METADATA_KEY, "")
+              : "";
+      metadata().put(Regions.METADATA_KEY, kept.isEmpty() ? processRegion : kept);
+    }
+    return this;
+  }
+
+  private String host() {
+    Endpoint main = Endpoint.parse(record.address());
+    return main == null ? "" : main.host();
   }
 
   /** Returns the main endpoint of an {@linkplain #isEditable editable} instance. */

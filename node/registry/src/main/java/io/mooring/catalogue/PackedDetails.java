@@ -87,6 +87,18 @@ final class PackedDetails {
     return false;
   }
 
+  /**
+   * Returns one metadata value without unpacking the others, or an empty string if it is absent.
+   */
+  static String metadataValue(byte[] packed, byte[] key) {
+    for (PackedDetails in = atMetadata(packed); in.position < packed.length; in.skipText()) {
+      if (in.textEquals(key)) {
+        return in.readText();
+      }
+    }
+    return "";
+  }
+
   /** Returns whether the version, a URL or a metadata value matches. Builds no list or map. */
   static boolean anyValueMatches(byte[] packed, Predicate<String> test) {
     PackedDetails in = new PackedDetails(packed);

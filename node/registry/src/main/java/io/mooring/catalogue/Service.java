@@ -1,6 +1,7 @@
 package io.mooring.catalogue;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.registry.Regions;
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeReader;
@@ -11,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * All instances that share a service name, regardless of framework. Immutable.
@@ -20,13 +22,17 @@ import java.util.Objects;
  * @param instances all instances in any status, by store key
  * @param up the instances that are up, by store key
  * @param counts the instance counts by status and by framework
+ * @param local this service with only the instances that are {@linkplain Regions#isLocal local} to
+ *     this process; null if there are none, or if the process has no region. It lets readers apply
+ *     the rule of {@link Regions#choose} without scanning a large service
  */
 public record Service(
     ServiceName fullName,
     long revision,
     PersistentTree<Instance> instances,
     PersistentTree<Instance> up,
-    InstanceCounts counts) {
+    InstanceCounts counts,
+    @Nullable Service local) {
 
   /** Returns the name without the namespace. */
   public String name() {

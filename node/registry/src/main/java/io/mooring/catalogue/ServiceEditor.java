@@ -1,5 +1,6 @@
 package io.mooring.catalogue;
 
+import io.mooring.api.registry.Regions;
 import io.mooring.api.storage.tree.PersistentTree;
 import io.mooring.api.storage.tree.TreeEditor;
 import org.jspecify.annotations.Nullable;
@@ -12,19 +13,35 @@ final class ServiceEditor {
    */
   private static final int FIXED_BYTES = 1_536;
 
+  /** The heap size of an instance's entries in the two trees of {@link Service#local}. */
+  static final int LOCAL_INSTANCE_BYTES = 24;
+
   private final ServiceName name;
+  private final String region;
   private final TreeEditor<Instance> instances;
   private final TreeEditor<Instance> up;
   private final InstanceCounts counts;
   private long revision;
 
-  /** Starts from an existing service, or from an empty one if {@code from} is null. */
-  ServiceEditor(ServiceName name, @Nullable Service from) {
+  /** Builds {@link Service#local}; null without a region. */
+  private final @Nullable ServiceEditor local;
+
+  /**
+   * Starts from an existing service, or from an empty one if {@code from} is null.
+   *
+   * @param region the region of this process; empty if it has none
+   */
+  ServiceEditor(ServiceName name, @Nullable Service from, String region) {
     this.name = from == null ? name : from.fullName();
+    this.region = region;
     instances = (from == null ? PersistentTree.<Instance>empty() : from.instances()).edit();
     up = (from == null ? PersistentTree.<Instance>empty() : from.up()).edit();
     counts = from == null ? new InstanceCounts() : from.counts().copy();
     revision = from == null ? 0 : from.revision();
+    local =
+        region.isEmpty()
+            ? null
+            : new ServiceEditor(this.name, from == null ? null : from.local(), "");
   }
 
   /** Estimates the heap size of a service without its instances. */
@@ -47,6 +64,9 @@ final class ServiceEditor {
 
   void setRevision(long newRevision) {
     revision = newRevision;
+    if (local != null) {
+      local.setRevision(newRevision);
+    }
   }
 
   void add(Instance instance) {
@@ -55,18 +75,30 @@ final class ServiceEditor {
       up.put(instance.key(), instance);
     }
     counts.add(instance, 1);
+    if (local != null && Regions.isLocal(instance.region(), region)) {
+      local.add(instance);
+    }
   }
 
   void remove(Instance instance) {
     instances.remove(instance.key());
     up.remove(instance.key());
     counts.add(instance, -1);
+    if (local != null && Regions.isLocal(instance.region(), region)) {
+      local.remove(instance);
+    }
   }
 
   /** Finishes editing and returns the service, or null if it has no instances left. */
   @Nullable Service freeze() {
     return instances.size() == 0
         ? null
-        : new Service(name, revision, instances.freeze(), up.freeze(), counts);
+        : new Service(
+            name,
+            revision,
+            instances.freeze(),
+            up.freeze(),
+            counts,
+            local == null ? null : local.freeze());
   }
 }

@@ -241,6 +241,11 @@ public final class RegistryAccess {
     return member.catalogue.unixMs();
   }
 
+  /** Returns the region of this process, or an empty string if it has none. */
+  public String region() {
+    return member.catalogue.region();
+  }
+
   /** Returns the leader's ID, or 0 while this member has no leader or is lagging. */
   public long leaderId() {
     return Availability.leaderIdForReads(member.consensus);

@@ -63,7 +63,7 @@ class CatalogueTest {
   private void start(long maxBytes, Supplier<View> views) {
     catalogue =
         new Catalogue(
-            new Catalogue.Settings(Source.DEFAULTS, maxBytes, 0),
+            new Catalogue.Settings(Source.DEFAULTS, maxBytes, 0, ""),
             new MemoryAccount(64 << 20),
             views,
             () -> 0,

@@ -33,7 +33,8 @@ class DepartureLogTest {
   private long unixMs;
   private long revision;
   private final CatalogueIndex index =
-      new CatalogueIndex(new Sources(Source.DEFAULTS), 32 * LOG_BYTES, () -> unixMs, key -> null);
+      new CatalogueIndex(
+          new Sources(Source.DEFAULTS), "", 32 * LOG_BYTES, () -> unixMs, key -> null);
   private final DepartureLog log = index.departureLog();
 
   DepartureLogTest() {
@@ -145,7 +146,8 @@ class DepartureLogTest {
 
   private CatalogueIndex newIndexWithPay() {
     CatalogueIndex other =
-        new CatalogueIndex(new Sources(Source.DEFAULTS), 32 * LOG_BYTES, () -> unixMs, key -> null);
+        new CatalogueIndex(
+            new Sources(Source.DEFAULTS), "", 32 * LOG_BYTES, () -> unixMs, key -> null);
     other.put("/services/pay/a".getBytes(UTF_8), Keys.own("pay", "h:1", "").getBytes(UTF_8), 7, 1);
     other.publish(1);
     return other;

@@ -3,6 +3,7 @@ package io.mooring.dialect.eureka;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
+import io.mooring.catalogue.Status;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.EncodingCache;
 import io.mooring.dialect.FoldedNames;
@@ -50,14 +51,36 @@ final class Applications {
     }
   }
 
+  /** A selection of an application's instances. */
+  private enum Part {
+    ALL,
+    LOCAL,
+    LOCAL_UP;
+
+    static Part toList(List<Service> services, ListRequest request) {
+      return request.staysLocal(services) ? LOCAL : ALL;
+    }
+
+    List<NamedInstance> instancesOf(List<Service> services, ListRequest request) {
+      CatalogReading reading = request.reading();
+      return switch (this) {
+        case ALL -> reading.instances(services);
+        case LOCAL -> reading.instances(request.localPartOf(services));
+        case LOCAL_UP ->
+            reading.only(it -> it.status() == Status.UP).instances(request.localPartOf(services));
+      };
+    }
+  }
+
   // Cache keys. An application is identified by its first service, and a null VIP means all
   // instances.
 
-  private record ListKey(ResponseFormat format, String user, @Nullable Vip vip) {}
+  private record ListKey(ResponseFormat format, String user, String region, @Nullable Vip vip) {}
 
-  private record ApplicationKey(ResponseFormat format, String service, @Nullable Vip vip) {}
+  private record ApplicationKey(
+      ResponseFormat format, String service, @Nullable Vip vip, Part part) {}
 
-  private record VipsKey(VipField field, String service) {}
+  private record VipsKey(VipField field, String service, Part part) {}
 
   private record ApplicationVersion(Version services, Set<String> withheldVips) {}
 
@@ -81,7 +104,7 @@ final class Applications {
   /** Returns the full list. */
   Future<HttpReply> listAll(DialectLoop loop, ListRequest request) {
     CatalogReading reading = request.reading();
-    ListKey key = new ListKey(request.format(), reading.userName(), null);
+    ListKey key = new ListKey(request.format(), reading.userName(), request.region(), null);
     return lists.get(loop, key, reading.versionOfAll(), () -> encodeAll(request));
   }
 
@@ -89,7 +112,7 @@ final class Applications {
     List<EncodedApplication> encoded = new ArrayList<>();
     for (List<Service> services : applicationsIn(request.reading())) {
       if (isVisible(request.reading(), services)) {
-        encoded.add(encode(request, services, null));
+        encoded.add(encode(request, services, null, Part.toList(services, request)));
       }
     }
     return listReply(request, FULL_LIST_VERSION, encoded);
@@ -100,27 +123,42 @@ final class Applications {
       DialectLoop loop, ListRequest request, VipField field, String address) {
     CatalogReading reading = request.reading();
     Vip vip = new Vip(field, Vips.fold(address));
-    ListKey key = new ListKey(request.format(), reading.userName(), vip);
+    ListKey key = new ListKey(request.format(), reading.userName(), request.region(), vip);
     return lists.get(loop, key, reading.versionOfAll(), () -> encodeByVip(request, vip));
   }
 
+  /** Chooses the region among all instances with the VIP, which several applications may share. */
   private HttpReply encodeByVip(ListRequest request, Vip vip) {
-    List<EncodedApplication> encoded = new ArrayList<>();
-    for (List<Service> services : applicationsIn(request.reading())) {
-      if (vipsOf(request.reading(), services, vip.field).contains(vip.address)) {
-        encoded.add(encode(request, services, vip));
-      }
-    }
+    List<List<Service>> owners =
+        applicationsIn(request.reading()).stream()
+            .filter(services -> hasVip(request, services, vip, Part.ALL))
+            .toList();
+    boolean localOnly =
+        owners.stream()
+            .anyMatch(services ->
+                request.staysLocal(services) && hasVip(request, services, vip, Part.LOCAL_UP));
+    Part part = localOnly ? Part.LOCAL : Part.ALL;
+    List<EncodedApplication> encoded =
+        owners.stream()
+            .filter(services -> !localOnly || hasVip(request, services, vip, part))
+            .map(services -> encode(request, services, vip, part))
+            .toList();
     return listReply(request, VIP_LIST_VERSION, encoded);
   }
 
-  private Set<String> vipsOf(CatalogReading reading, List<Service> services, VipField field) {
+  private boolean hasVip(ListRequest request, List<Service> services, Vip vip, Part part) {
+    return vipsOf(request, services, vip.field, part).contains(vip.address);
+  }
+
+  private Set<String> vipsOf(
+      ListRequest request, List<Service> services, VipField field, Part part) {
+    CatalogReading reading = request.reading();
     Set<String> withheld = vips.withheldFrom(reading, services);
     return vipsOfApplications.get(
-        new VipsKey(field, services.get(0).name()),
+        new VipsKey(field, services.get(0).name(), part),
         new ApplicationVersion(reading.versionOf(services), withheld),
         () ->
-            documents(reading, services, withheld)
+            documents(request, services, part, withheld)
                 .flatMap(field::addressesIn)
                 .collect(Collectors.toSet()));
   }
@@ -140,7 +178,9 @@ final class Applications {
     if (!isVisible(request.reading(), services)) {
       return null;
     }
-    return request.format().applicationReply(encode(request, services, null));
+    return request
+        .format()
+        .applicationReply(encode(request, services, null, Part.toList(services, request)));
   }
 
   @Nullable HttpReply instanceOfApplication(ListRequest request, String app, String id) {
@@ -191,23 +231,23 @@ final class Applications {
   }
 
   private EncodedApplication encode(
-      ListRequest request, List<Service> services, @Nullable Vip vip) {
+      ListRequest request, List<Service> services, @Nullable Vip vip, Part part) {
     String app = nameOf(services);
     Set<String> withheld = vips.withheldFrom(request.reading(), services);
     return applications.get(
-        new ApplicationKey(request.format(), services.get(0).name(), vip),
+        new ApplicationKey(request.format(), services.get(0).name(), vip, part),
         new ApplicationVersion(request.reading().versionOf(services), withheld),
         () ->
             request.encode(
                 app,
-                documents(request.reading(), services, withheld)
+                documents(request, services, part, withheld)
                     .filter(document -> vip == null || vip.isIn(document))));
   }
 
   private static Stream<JsonObject> documents(
-      CatalogReading reading, List<Service> services, Set<String> withheldVips) {
+      ListRequest request, List<Service> services, Part part, Set<String> withheldVips) {
     WeightMode weights = WeightMode.of(services);
-    return reading.instances(services).stream()
+    return part.instancesOf(services, request).stream()
         .map(named -> weights.applyTo(InstanceDocuments.of(named), named.instance()))
         .map(document -> Vips.without(document, withheldVips));
   }

@@ -2,8 +2,11 @@ package io.mooring.dialect.eureka;
 
 import io.mooring.catalogue.Change;
 import io.mooring.catalogue.ChangeHistory;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceCounts;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
+import io.mooring.catalogue.Status;
 import io.mooring.dialect.DialectLoop;
 import io.mooring.dialect.EncodingCache;
 import io.mooring.dialect.FoldedNames;
@@ -35,6 +38,10 @@ import org.jspecify.annotations.Nullable;
  * missed the replacement of one instance by another would keep the dead address indefinitely.
  * Therefore, whenever {@link DeltaCoverage} cannot be sure that a delta is sufficient for a client,
  * the delta carries a hash code that no list can have, which makes the client fetch the full list.
+ *
+ * <p>A delta must turn any list from within the window into the current one. If an application has
+ * switched between its local instances and all of them, its delta therefore names every instance,
+ * and while it stays local, those in other regions are reported as deleted.
  */
 final class Deltas {
 
@@ -56,11 +63,11 @@ final class Deltas {
 
   // Cache keys and versions.
 
-  private record ReplyKey(ResponseFormat format, Advice advice, String user) {}
+  private record ReplyKey(ResponseFormat format, Advice advice, String user, String region) {}
 
   private record ReplyVersion(long windowStartMs, Version catalogue) {}
 
-  private record ApplicationKey(ResponseFormat format, String app) {}
+  private record ApplicationKey(ResponseFormat format, String app, String region) {}
 
   /**
    * Identifies an application's changes within the window. The newest change and the count are
@@ -98,7 +105,7 @@ final class Deltas {
     CatalogReading reading = request.reading();
     return replies.get(
         loop,
-        new ReplyKey(request.format(), advice, reading.userName()),
+        new ReplyKey(request.format(), advice, reading.userName(), request.region()),
         new ReplyVersion(windowStartMs, reading.versionOfAll()),
         () -> encode(request, advice, windowStartMs));
   }
@@ -114,12 +121,25 @@ final class Deltas {
         });
     String hashCode =
         switch (advice) {
-          case COMPARE -> StatusCounts.of(reading.count(namespace)).toHashCode();
+          case COMPARE -> StatusCounts.of(countListed(request)).toHashCode();
           case RESYNC -> RESYNC_HASH_CODE;
         };
     // Use the revision as the version, because the Python client skips a delta whose version and
     // hash code match the previous one's.
     return request.format().listReply(reading.view().revision(), hashCode, encoded);
+  }
+
+  /** Counts the instances in the caller's full list. */
+  private InstanceCounts countListed(ListRequest request) {
+    CatalogReading reading = request.reading();
+    if (request.region().isEmpty()) {
+      return reading.count(namespace);
+    }
+    List<Service> listed = new ArrayList<>();
+    for (List<Service> services : names.byLowercaseName(reading.view(), namespace).values()) {
+      listed.addAll(request.staysLocal(services) ? request.localPartOf(services) : services);
+    }
+    return reading.filter().count(listed);
   }
 
   private Map<String, Changes> changesByApplication(CatalogReading reading, long windowStartMs) {
@@ -153,13 +173,23 @@ final class Deltas {
             sameForAllCallers ? null : reading.permissions(),
             withheld);
     return applications.get(
-        new ApplicationKey(request.format(), app),
+        new ApplicationKey(request.format(), app, request.region()),
         version,
         () -> {
           List<Entry> entries = changes.latestStates();
-          if (WeightMode.wasSwitchedBy(changes.all, services)) {
+          if (WeightMode.wasSwitchedBy(changes.all, services)
+              || changes.switchRegions(request, services)) {
             addUnchanged(entries, reading.instances(services));
           }
+          if (request.staysLocal(services)) {
+            entries.replaceAll(entry ->
+                request.isLocal(entry.named.instance())
+                    ? entry
+                    : new Entry(entry.named, ActionType.DELETED));
+          }
+          // The JavaScript client identifies instances by address, so a deletion that came last
+          // would remove a replacement at the same address.
+          entries.sort(Comparator.comparing(entry -> entry.action != ActionType.DELETED));
           WeightMode weights = WeightMode.of(services);
           return request.encode(
               app, entries.stream().map(entry -> Vips.without(entry.document(weights), withheld)));
@@ -205,11 +235,28 @@ final class Deltas {
       }
     }
 
-    /**
-     * Returns the latest state of each instance, with deletions first. The JavaScript client
-     * identifies instances by address, so it would otherwise remove a replacement at the same
-     * address.
-     */
+    /** Returns whether {@link ListRequest#staysLocal} has changed within the window. */
+    boolean switchRegions(ListRequest request, List<Service> services) {
+      if (request.region().isEmpty()) {
+        return false;
+      }
+      int localUp = request.countLocalUp(services);
+      boolean staysLocal = localUp > 0;
+      for (Change change : visibleNewestFirst) {
+        localUp += isLocalAndUp(change.before(), request) ? 1 : 0;
+        localUp -= isLocalAndUp(change.after(), request) ? 1 : 0;
+        if ((localUp > 0) != staysLocal) {
+          return true;
+        }
+      }
+      return false;
+    }
+
+    private static boolean isLocalAndUp(@Nullable Instance instance, ListRequest request) {
+      return instance != null && instance.status() == Status.UP && request.isLocal(instance);
+    }
+
+    /** Returns the latest state of each instance. */
     List<Entry> latestStates() {
       Set<String> ids = new HashSet<>();
       List<Entry> entries = new ArrayList<>();
@@ -220,7 +267,6 @@ final class Deltas {
                   new NamedInstance(change.service(), change.instance()), ActionType.of(change)));
         }
       }
-      entries.sort(Comparator.comparing(entry -> entry.action != ActionType.DELETED));
       return entries;
     }
   }

@@ -221,6 +221,9 @@ final class InstanceOperations {
                 storedDraft -> {
                   InstanceDraft draft =
                       draftForRegistration(name, storedDraft, sent, sender, nowMs);
+                  if (sender == Sender.CLIENT) { // a peer's instance may run in any region
+                    draft.recordRegion(registry.region(), storedDraft);
+                  }
                   return draft.requestOwnLease(Math.max(draft.ownLeaseTtlSeconds(), minTtlSeconds));
                 }))
         .map(Outcome.DONE);
@@ -311,7 +314,7 @@ final class InstanceOperations {
             return Future.succeededFuture(Outcome.NOT_FOUND);
           }
           if (sent.sender == Sender.CLIENT && stored.sender() == Sender.PEER) {
-            return update(requester, name, InstanceOperations::takeOverFromPeer);
+            return update(requester, name, this::takeOverFromPeer);
           }
           boolean outdated = sent.sender == Sender.PEER && sent.isOlderThan(stored);
           if (!outdated && sent.confirms(stored)) {
@@ -325,10 +328,14 @@ final class InstanceOperations {
    * Transfers ownership of an instance from a peer to the instance's own client. Also resets the
    * TTL, because a copied instance has a longer lease than its document requests.
    */
-  private static InstanceDraft takeOverFromPeer(InstanceDraft storedDraft) {
+  private InstanceDraft takeOverFromPeer(InstanceDraft storedDraft) {
     InstanceDetails details = InstanceDetails.of(storedDraft);
     long ttlSeconds = EurekaRegistration.parse(details.fields()).ttlSeconds();
-    return details.withSender(Sender.CLIENT).writeTo(storedDraft).requestOwnLease(ttlSeconds);
+    return details
+        .withSender(Sender.CLIENT)
+        .writeTo(storedDraft)
+        .recordRegion(registry.region(), null)
+        .requestOwnLease(ttlSeconds);
   }
 
   // Updates.

@@ -1,5 +1,9 @@
 package io.mooring.dialect.eureka;
 
+import io.mooring.api.registry.Regions;
+import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.Service;
+import io.mooring.catalogue.Status;
 import io.mooring.dialect.RegistryAccess.CatalogReading;
 import io.mooring.dialect.eureka.ResponseFormat.EncodedApplication;
 import io.mooring.registry.web.BodySegment;
@@ -9,8 +13,34 @@ import io.vertx.core.json.JsonObject;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** A request for instances, with the catalog reading that serves it. Thread-safe. */
-record ListRequest(Exchange exchange, CatalogReading reading, ResponseFormat format) {
+/**
+ * A request for instances, with the catalog reading that serves it. Thread-safe.
+ *
+ * @param region the region whose instances to prefer; empty to list all regions
+ */
+record ListRequest(
+    Exchange exchange, CatalogReading reading, ResponseFormat format, String region) {
+
+  /** Returns the local part of an application, or nothing if the request is for all regions. */
+  List<Service> localPartOf(List<Service> services) {
+    return region.isEmpty()
+        ? List.of()
+        : services.stream().flatMap(service -> Stream.ofNullable(service.local())).toList();
+  }
+
+  /** Counts the application's local instances that are up, and that the caller may see. */
+  int countLocalUp(List<Service> services) {
+    return reading.filter().count(localPartOf(services)).count(Status.UP);
+  }
+
+  /** Returns whether to list only the application's local instances; see {@link Regions#choose}. */
+  boolean staysLocal(List<Service> services) {
+    return !region.isEmpty() && countLocalUp(services) > 0;
+  }
+
+  boolean isLocal(Instance instance) {
+    return Regions.isLocal(instance.region(), region);
+  }
 
   /**
    * Encodes an application. Each segment is charged to the request as soon as it is complete, so

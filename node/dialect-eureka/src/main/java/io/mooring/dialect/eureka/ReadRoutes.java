@@ -165,6 +165,19 @@ final class ReadRoutes {
     }
     return registry
         .read(exchange.requester(), consistency)
-        .map(reading -> new ListRequest(exchange, reading, format));
+        .map(reading -> new ListRequest(exchange, reading, format, regionOf(exchange)));
+  }
+
+  /**
+   * Returns the region to prefer. Eureka clients spread their calls over everything in their copy,
+   * so a list includes the other regions only for a client that asks for remote regions, and for
+   * Prometheus, which would otherwise stop scraping them without any error.
+   */
+  private String regionOf(Exchange exchange) {
+    boolean wantsAll =
+        registry.region().isEmpty()
+            || !exchange.parameter("regions").isEmpty()
+            || exchange.header("User-Agent").startsWith("Prometheus/");
+    return wantsAll ? "" : registry.region();
   }
 }

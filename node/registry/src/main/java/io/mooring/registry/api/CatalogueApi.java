@@ -188,9 +188,11 @@ public final class CatalogueApi {
             .filter(source -> !Source.DEFAULTS.contains(source))
             .map(source -> source.layout().text() + "=" + source.prefix())
             .toList();
-    return service
-        .authenticateReader(context)
-        .map(user -> JsonObject.of("prefixes", customPrefixes).toBuffer());
+    JsonObject response = JsonObject.of("prefixes", customPrefixes);
+    if (!catalogue.region().isEmpty()) {
+      response.put("region", catalogue.region());
+    }
+    return service.authenticateReader(context).map(user -> response.toBuffer());
   }
 
   // Streams.

@@ -87,7 +87,9 @@ public final class RegistrationHandlers {
                 requester,
                 name,
                 VIA,
-                existing -> keepProbeResults(existing, parseDraft(arguments))))
+                existing ->
+                    keepProbeResults(existing, parseDraft(arguments))
+                        .recordRegion(catalogue.region(), existing)))
         .compose(stored -> describe(context, name));
   }
 
@@ -108,7 +110,7 @@ public final class RegistrationHandlers {
           if (stored != null) {
             throw alreadyExists;
           }
-          return parseDraft(arguments);
+          return parseDraft(arguments).recordRegion(catalogue.region(), null);
         };
     Requester requester = Requester.of(context);
     return registrar

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
@@ -55,6 +56,9 @@ final class EndpointRecords {
    */
   private final int[] targetAddressIndexes;
 
+  /** Supplies the addresses or the SRV records if there are none here; see {@link #orElse}. */
+  private @Nullable EndpointRecords fallback;
+
   /**
    * Encodes the records. Duplicates are merged, and their weights summed.
    *
@@ -93,12 +97,30 @@ final class EndpointRecords {
             .toArray();
   }
 
+  /**
+   * Makes these records fall back to others if they have no addresses, or no SRV records. A and
+   * AAAA fall back together, because a client that queries both would otherwise use both sets.
+   *
+   * @param others invoked only if necessary; may return null
+   */
+  EndpointRecords orElse(Supplier<@Nullable EndpointRecords> others) {
+    if (!hasAddresses() || srvRecords.size() == 0) {
+      fallback = others.get();
+    }
+    return this;
+  }
+
+  private boolean hasAddresses() {
+    return ipv4.size() > 0 || ipv6.size() > 0;
+  }
+
   /** Estimates the heap size. */
   long sizeBytes() {
     return ipv4.sizeBytes()
         + ipv6.sizeBytes()
         + srvRecords.sizeBytes()
-        + (long) Integer.BYTES * targetAddressIndexes.length;
+        + (long) Integer.BYTES * targetAddressIndexes.length
+        + (fallback == null ? 0 : fallback.sizeBytes());
   }
 
   /** What an SRV record points to. */
@@ -155,7 +177,9 @@ final class EndpointRecords {
    * type (RFC 8482).
    */
   void writeAddresses(int type, ResponseWriter out, RandomGenerator random) {
-    if (type == Wire.A || (type == Wire.ANY && ipv4.size() > 0)) {
+    if (fallback != null && !hasAddresses()) {
+      fallback.writeAddresses(type, out, random);
+    } else if (type == Wire.A || (type == Wire.ANY && ipv4.size() > 0)) {
       ipv4.writeAnswers(out, random);
     } else if (type == Wire.AAAA || type == Wire.ANY) {
       ipv6.writeAnswers(out, random);
@@ -164,6 +188,10 @@ final class EndpointRecords {
 
   /** Writes the SRV records, followed by as many of their targets' addresses as fit. */
   void writeSrvRecords(ResponseWriter out, RandomGenerator random) {
+    if (fallback != null && srvRecords.size() == 0) {
+      fallback.writeSrvRecords(out, random);
+      return;
+    }
     int count = out.completeAnswerCount(srvRecords.size());
     int[] addresses = new int[count];
     int[] nameOffsets = new int[count];

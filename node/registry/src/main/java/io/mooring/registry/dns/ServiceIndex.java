@@ -42,6 +42,7 @@ final class ServiceIndex {
   private final Set<ServiceName> presentServices = new HashSet<>();
 
   private final Map<ServiceName, ServiceRecords> recordsByName = new HashMap<>();
+  private final Map<ServiceName, ServiceRecords> allRegionsRecordsByName = new HashMap<>();
 
   private final CatalogueCursor cursor;
   private boolean hiddenByAuth;
@@ -101,16 +102,17 @@ final class ServiceIndex {
    * @param scheme null for the main endpoints
    * @return null if no endpoint has the scheme
    */
-  @Nullable EndpointRecords records(Service service, @Nullable String scheme) {
-    ServiceRecords records = recordsOf(service);
+  @Nullable EndpointRecords records(Service service, boolean allRegions, @Nullable String scheme) {
+    ServiceRecords records = recordsOf(service, allRegions);
     return scheme == null ? records.main(service) : records.withScheme(service, scheme);
   }
 
-  ServiceRecords recordsOf(Service service) {
-    ServiceRecords records = recordsByName.get(service.fullName());
+  ServiceRecords recordsOf(Service service, boolean allRegions) {
+    Map<ServiceName, ServiceRecords> cache = allRegions ? allRegionsRecordsByName : recordsByName;
+    ServiceRecords records = cache.get(service.fullName());
     if (records == null || !records.isCurrent(service)) {
-      records = new ServiceRecords(service, served, domain, random, subsets);
-      recordsByName.put(service.fullName(), records);
+      records = new ServiceRecords(service, allRegions, served, domain, random, subsets);
+      cache.put(service.fullName(), records);
     }
     return records;
   }
@@ -165,6 +167,7 @@ final class ServiceIndex {
         }
       } else if (presentServices.remove(name)) {
         recordsByName.remove(name);
+        allRegionsRecordsByName.remove(name);
         owners.onServiceRemoved(name);
       }
     }

@@ -1,6 +1,7 @@
 package io.mooring.registry.dns;
 
 import io.mooring.base.BoundedCache;
+import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.Instance;
@@ -13,6 +14,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.function.Function;
 import java.util.function.Supplier;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
@@ -21,6 +23,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The records for one version of a service. Each kind is encoded on first use. Confined to the DNS
  * thread.
+ *
+ * <p>Unless they are for all regions, the records of each name come from the local instances that
+ * match the name, or from all that match it if no local one does.
  */
 final class ServiceRecords {
 
@@ -48,6 +53,7 @@ final class ServiceRecords {
    */
   private final WeakReference<Service> service;
 
+  private final boolean allRegions;
   private final ServedKeys served;
   private final List<String> domain;
   private final RandomGenerator random;
@@ -68,12 +74,14 @@ final class ServiceRecords {
    */
   ServiceRecords(
       Service service,
+      boolean allRegions,
       ServedKeys served,
       List<String> domain,
       RandomGenerator random,
       BoundedCache subsets) {
     this.subsets = subsets;
     this.service = new WeakReference<>(service);
+    this.allRegions = allRegions;
     this.served = served;
     this.domain = domain;
     this.random = random;
@@ -90,10 +98,7 @@ final class ServiceRecords {
   /** Returns the records for each instance's main endpoint. */
   EndpointRecords main(Service current) {
     if (main == null) {
-      main =
-          new EndpointRecords(
-              sampleUpInstances(current).stream().map(ServiceRecords::mainDestinationOf).toList(),
-              domain);
+      main = Check.present(choose(current, this::findMain), "the main name always exists");
     }
     return main;
   }
@@ -103,7 +108,8 @@ final class ServiceRecords {
    * endpoint.
    */
   @Nullable EndpointRecords withScheme(Service current, String scheme) {
-    return subset(Kind.SCHEME, scheme, () -> findWithScheme(current, scheme));
+    return subset(
+        Kind.SCHEME, scheme, () -> choose(current, among -> findWithScheme(among, scheme)));
   }
 
   /**
@@ -111,7 +117,7 @@ final class ServiceRecords {
    * up.
    */
   @Nullable EndpointRecords withTag(Service current, String tag) {
-    return subset(Kind.TAG, tag, () -> findWithTag(current, tag));
+    return subset(Kind.TAG, tag, () -> choose(current, among -> findWithTag(among, tag)));
   }
 
   /** Returns false only if no instance that is up has a tag with this lowercase suffix. */
@@ -129,6 +135,21 @@ final class ServiceRecords {
     subsets.put(
         name, new Subset(records), label.length() + (records == null ? 0 : records.sizeBytes()));
     return records;
+  }
+
+  /** Samples the local instances separately, because a sample of all might miss them. */
+  private @Nullable EndpointRecords choose(
+      Service current, Function<Service, @Nullable EndpointRecords> find) {
+    Service local = allRegions ? null : current.local();
+    boolean hasRemote = local != null && local.up().size() < current.up().size();
+    EndpointRecords near = local != null && hasRemote ? find.apply(local) : null;
+    return near == null ? find.apply(current) : near.orElse(() -> find.apply(current));
+  }
+
+  private EndpointRecords findMain(Service current) {
+    return new EndpointRecords(
+        sampleUpInstances(current).stream().map(ServiceRecords::mainDestinationOf).toList(),
+        domain);
   }
 
   private @Nullable EndpointRecords findWithScheme(Service current, String scheme) {
@@ -222,7 +243,7 @@ final class ServiceRecords {
     List<List<Instance>> instancesByRange = served.upInstances(current);
     int step =
         (instancesByRange.stream().mapToInt(List::size).sum() - 1) / Limits.DNS_INSTANCES + 1;
-    sampled = step > 1;
+    sampled |= step > 1;
     List<Instance> chosen = new ArrayList<>();
     int next = random.nextInt(step);
     for (List<Instance> rangeInstances : instancesByRange) {

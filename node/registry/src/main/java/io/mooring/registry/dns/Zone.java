@@ -1,5 +1,6 @@
 package io.mooring.registry.dns;
 
+import io.mooring.api.registry.Regions;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Service;
@@ -26,6 +27,7 @@ import java.util.random.RandomGenerator;
  *   _NAME._TAG.service                 SRV of the same
  *   ....service.DATACENTER             the same as without the datacenter
  *   ....service.NAMESPACE.ns           the same, in a namespace
+ *   ....all-regions                    any of those, without preferring this region
  *   ADDRESS-IN-HEX.addr                A or AAAA: the targets of SRV records
  * </pre>
  *
@@ -43,6 +45,9 @@ final class Zone {
 
   private static final int RETRY_SECONDS = 600;
   private static final int EXPIRE_SECONDS = 86_400;
+
+  /** Where to look for a service's instances. */
+  private record Scope(Namespace namespace, boolean allRegions) {}
 
   private final List<String> domain;
   private final String datacenter;
@@ -88,7 +93,9 @@ final class Zone {
   Rcode answer(Query query, ResponseWriter out) {
     List<String> name = query.labels.subList(0, query.labels.size() - domain.size());
     Rcode rcode =
-        name.isEmpty() ? resolveApex(query.type, out) : resolveSubdomain(name, query.type, out);
+        name.isEmpty()
+            ? resolveApex(query.type, out)
+            : resolveSubdomain(name, /* allRegions= */ false, query.type, out);
     if (rcode != Rcode.SERVFAIL && !out.hasAnswers() && !out.isTruncated()) {
       // The SOA record tells resolvers how long to cache the negative response (RFC 2308).
       int apex = query.offsetOfLabel(name.size());
@@ -130,17 +137,24 @@ final class Zone {
         .array();
   }
 
-  private Rcode resolveSubdomain(List<String> name, int type, ResponseWriter out) {
+  private Rcode resolveSubdomain(
+      List<String> name, boolean allRegions, int type, ResponseWriter out) {
     List<String> rest = name.subList(0, name.size() - 1);
     String top = name.get(rest.size());
+    if (top.equals(Regions.ALL_DATACENTER) && !allRegions) {
+      return rest.isEmpty()
+          ? Rcode.NOERROR
+          : resolveSubdomain(rest, /* allRegions= */ true, type, out);
+    }
     if (top.equals(datacenter) && rest.isEmpty()) {
       return Rcode.NOERROR;
     }
     if (top.equals(datacenter) && rest.getLast().equals(SERVICE_LABEL)) {
-      return resolveSubdomain(rest, type, out);
+      return resolveSubdomain(rest, allRegions, type, out);
     }
     if (top.equals(SERVICE_LABEL)) {
-      return rest.isEmpty() ? Rcode.NOERROR : resolveService(Namespace.DEFAULT, rest, type, out);
+      Scope scope = new Scope(Namespace.DEFAULT, allRegions);
+      return rest.isEmpty() ? Rcode.NOERROR : resolveService(scope, rest, type, out);
     }
     if (top.equals(EndpointRecords.ADDRESS_LABEL) && rest.size() <= 1) {
       return rest.isEmpty() ? Rcode.NOERROR : resolveAddress(rest.get(0), type, out);
@@ -149,19 +163,19 @@ final class Zone {
       server.writeAddresses(type, out, random);
       return Rcode.NOERROR;
     }
-    return top.equals(NS_LABEL) ? resolveInNamespace(rest, type, out) : Rcode.NXDOMAIN;
+    return top.equals(NS_LABEL) ? resolveInNamespace(rest, allRegions, type, out) : Rcode.NXDOMAIN;
   }
 
   /** Resolves the labels that precede {@code ns}, of which there is at least one. */
-  private Rcode resolveInNamespace(List<String> name, int type, ResponseWriter out) {
+  private Rcode resolveInNamespace(
+      List<String> name, boolean allRegions, int type, ResponseWriter out) {
     int size = name.size();
     if (!Namespace.isValidName(name.get(size - 1))
         || (size > 1 && !name.get(size - 2).equals(SERVICE_LABEL))) {
       return Rcode.NXDOMAIN;
     }
-    return size <= 2
-        ? Rcode.NOERROR
-        : resolveService(Namespace.of(name.get(size - 1)), name.subList(0, size - 2), type, out);
+    Scope scope = new Scope(Namespace.of(name.get(size - 1)), allRegions);
+    return size <= 2 ? Rcode.NOERROR : resolveService(scope, name.subList(0, size - 2), type, out);
   }
 
   private static Rcode resolveAddress(String hex, int type, ResponseWriter out) {
@@ -176,26 +190,25 @@ final class Zone {
   }
 
   /** Resolves the labels that precede {@code service}, of which there is at least one. */
-  private Rcode resolveService(
-      Namespace namespace, List<String> name, int type, ResponseWriter out) {
-    Rcode rcode = resolveExactName(namespace, name, type, out);
-    return rcode == Rcode.NXDOMAIN && isParentOfTagName(namespace, name) ? Rcode.NOERROR : rcode;
+  private Rcode resolveService(Scope scope, List<String> name, int type, ResponseWriter out) {
+    Rcode rcode = resolveExactName(scope, name, type, out);
+    return rcode == Rcode.NXDOMAIN && isParentOfTagName(scope, name) ? Rcode.NOERROR : rcode;
   }
 
   /** Returns whether the name is an empty non-terminal above a tag name. */
-  private boolean isParentOfTagName(Namespace namespace, List<String> name) {
+  private boolean isParentOfTagName(Scope scope, List<String> name) {
     int size = name.size();
     if (size == 1) {
       // Any _TAG may have a _NAME under it. Ruling that out would take a scan of all services.
       return name.get(0).startsWith("_");
     }
-    Service service = index.find(index.view(), namespace, name.get(size - 1));
+    Service service = index.find(index.view(), scope.namespace, name.get(size - 1));
     String suffix = "." + String.join(".", name.subList(0, size - 1));
-    return service != null && index.recordsOf(service).mayHaveTagEndingIn(service, suffix);
+    return service != null
+        && index.recordsOf(service, scope.allRegions).mayHaveTagEndingIn(service, suffix);
   }
 
-  private Rcode resolveExactName(
-      Namespace namespace, List<String> name, int type, ResponseWriter out) {
+  private Rcode resolveExactName(Scope scope, List<String> name, int type, ResponseWriter out) {
     int size = name.size();
     String first = name.get(0);
     String last = name.get(size - 1);
@@ -207,14 +220,16 @@ final class Zone {
     boolean isSchemeParent = size == 2 && !underscored && first.equals(TCP_LABEL);
     boolean hasScheme = size == 3 && name.get(1).equals(TCP_LABEL) && first.startsWith("_");
     if (!plain && !underscored && !isSchemeParent && !hasScheme) {
-      return resolveTagged(namespace, name, type, out);
+      return resolveTagged(scope, name, type, out);
     }
     CatalogueView view = index.view();
-    Service service = index.find(view, namespace, underscored ? first.substring(1) : last);
+    Service service = index.find(view, scope.namespace, underscored ? first.substring(1) : last);
     EndpointRecords records =
-        service == null ? null : index.records(service, hasScheme ? first.substring(1) : null);
+        service == null
+            ? null
+            : index.records(service, scope.allRegions, hasScheme ? first.substring(1) : null);
     if (records == null) {
-      return notFoundCode(view, namespace);
+      return notFoundCode(view, scope.namespace);
     }
     if (plain) {
       records.writeAddresses(type, out, random);
@@ -226,19 +241,18 @@ final class Zone {
   }
 
   /** Resolves a name that includes a tag, which may itself contain dots. */
-  private Rcode resolveTagged(
-      Namespace namespace, List<String> name, int type, ResponseWriter out) {
+  private Rcode resolveTagged(Scope scope, List<String> name, int type, ResponseWriter out) {
     String first = name.get(0);
     String last = name.getLast();
     boolean underscored = name.size() == 2 && first.startsWith("_") && last.startsWith("_");
     String tag =
         underscored ? last.substring(1) : String.join(".", name.subList(0, name.size() - 1));
     CatalogueView view = index.view();
-    Service service = index.find(view, namespace, underscored ? first.substring(1) : last);
+    Service service = index.find(view, scope.namespace, underscored ? first.substring(1) : last);
     EndpointRecords records =
-        service == null ? null : index.recordsOf(service).withTag(service, tag);
+        service == null ? null : index.recordsOf(service, scope.allRegions).withTag(service, tag);
     if (records == null) {
-      return notFoundCode(view, namespace);
+      return notFoundCode(view, scope.namespace);
     }
     if (!underscored) {
       records.writeAddresses(type, out, random);

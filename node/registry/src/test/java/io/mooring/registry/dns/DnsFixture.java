@@ -15,7 +15,9 @@ import java.io.UncheckedIOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -46,8 +48,12 @@ final class DnsFixture implements CatalogueReader {
   }
 
   DnsFixture(DnsSettings settings, long catalogueBytes) {
+    this(settings, "", catalogueBytes);
+  }
+
+  DnsFixture(DnsSettings settings, String region, long catalogueBytes) {
     this.settings = settings;
-    this.index = new CatalogueIndex(Source.DEFAULTS, catalogueBytes);
+    this.index = new CatalogueIndex(Source.DEFAULTS, region, catalogueBytes);
     SplittableRandom random = new SplittableRandom(1);
     LabelOwners owners = new LabelOwners(settings.labelOwners(), meter);
     ServiceIndex services =
@@ -89,6 +95,13 @@ final class DnsFixture implements CatalogueReader {
     view = index.publish(revision);
   }
 
+  /** Puts many keys, and publishes them together. */
+  void putAll(Map<String, String> values) {
+    values.forEach(
+        (key, value) -> index.put(key.getBytes(UTF_8), value.getBytes(UTF_8), 0, ++revision));
+    view = index.publish(revision);
+  }
+
   void delete(String key) {
     index.delete(key.getBytes(UTF_8), ++revision);
     view = index.publish(revision);
@@ -100,12 +113,12 @@ final class DnsFixture implements CatalogueReader {
 
   /** Registers instances at 10.0.0.1 and the following addresses. */
   void registerMany(String service, int count) {
+    Map<String, String> values = new LinkedHashMap<>();
     for (int i = 1; i <= count; i++) {
       String value = value(service, "i" + i, 1, "grpc://10.0." + i / 256 + "." + i % 256 + ":80");
-      byte[] key = ("/services/" + service + "/i" + i).getBytes(UTF_8);
-      index.put(key, value.getBytes(UTF_8), 0, ++revision);
+      values.put("/services/" + service + "/i" + i, value);
     }
-    view = index.publish(revision);
+    putAll(values);
   }
 
   static String value(String service, String id, int weight, String... urls) {

@@ -97,7 +97,7 @@ final class SteppedRegistry implements AutoCloseable {
     member.peers.renewals = this::renew;
     catalogue =
         new Catalogue(
-            new Catalogue.Settings(Source.DEFAULTS, 64 << 20, 0),
+            new Catalogue.Settings(Source.DEFAULTS, 64 << 20, 0, ""),
             new MemoryAccount(64 << 20),
             consensus::view,
             () -> 1_000,

@@ -85,6 +85,7 @@ public final class AgentReads {
       }
       return ServiceEntry.of(
               new NamedInstance(name.service(), instance), reading, call.settings().datacenter())
+          .withRegisteredMeta(instance)
           .withChecks(check -> checkOutputs.withLatestOutput(reading.view(), name, check));
     }
   }

@@ -3,6 +3,7 @@ package io.mooring.dialect.consul.agent;
 import static io.mooring.registry.web.HttpTraffic.Type.RENEWAL;
 
 import io.mooring.api.error.Code;
+import io.mooring.api.registry.Regions;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
@@ -137,18 +138,27 @@ public final class AgentWrites {
     InstanceRegistrar.Registration registration =
         earlier -> {
           InstanceDraft other = formerDraft.get();
-          return withNodeEffects(
-              definition,
-              earlier == null ? other : earlier,
+          InstanceDraft replaced = earlier == null ? other : earlier;
+          InstanceDraft draft =
               earlier == null && other != null
                   ? definition.toDraftAfterRename(name, other, otherChecks)
-                  : definition.toDraft(name, earlier, otherChecks));
+                  : definition.toDraft(name, earlier, otherChecks);
+          return withNodeEffects(definition, replaced, withRegion(draft, replaced));
         };
     return writeAll(
             formerNames, former -> instances.update(call.requester(), former, captureFormer))
         .compose(read -> instances.register(call.requester(), name, List.of(), registration))
         .compose(stored ->
             writeAll(formerNames, former -> remove(call.requester().forReplacement(), former)));
+  }
+
+  private InstanceDraft withRegion(InstanceDraft draft, @Nullable InstanceDraft earlier) {
+    if (registry.region().isEmpty() || draft.metadata().containsKey(Regions.METADATA_KEY)) {
+      return draft;
+    }
+    return ConsulDetails.of(draft)
+        .withAddedMeta(Regions.METADATA_KEY)
+        .writeTo(draft.recordRegion(registry.region(), earlier));
   }
 
   /**

@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -189,25 +190,34 @@ public record ConsulDetails(
   ConsulDetails withLabels(Map<String, CheckLabel> more) {
     Map<String, CheckLabel> all = new HashMap<>(labels);
     all.putAll(more);
-    return with(node, all, maintenance, nodeFailure);
+    return with(node, addedMeta, all, maintenance, nodeFailure);
   }
 
   ConsulDetails withNodeAddress(String nodeAddress) {
-    return with(new Node(node.name(), nodeAddress), labels, maintenance, nodeFailure);
+    return with(new Node(node.name(), nodeAddress), addedMeta, labels, maintenance, nodeFailure);
   }
 
   /** Returns a copy with the given maintenance reason. An empty reason ends maintenance mode. */
   public ConsulDetails withMaintenance(String reason) {
-    return with(node, labels, reason, nodeFailure);
+    return with(node, addedMeta, labels, reason, nodeFailure);
   }
 
   ConsulDetails withNodeFailure(String reason) {
-    return with(node, labels, maintenance, reason);
+    return with(node, addedMeta, labels, maintenance, reason);
   }
 
-  /** Returns a copy with new values for the fields that can change without re-registration. */
+  ConsulDetails withAddedMeta(String key) {
+    List<String> keys = Stream.concat(addedMeta.stream(), Stream.of(key)).toList();
+    return with(node, keys, labels, maintenance, nodeFailure);
+  }
+
+  /** Returns a copy with new values for the fields that can change after parsing. */
   private ConsulDetails with(
-      Node node, Map<String, CheckLabel> labels, String maintenance, String nodeFailure) {
+      Node node,
+      List<String> addedMeta,
+      Map<String, CheckLabel> labels,
+      String maintenance,
+      String nodeFailure) {
     return new ConsulDetails(
         node,
         name,

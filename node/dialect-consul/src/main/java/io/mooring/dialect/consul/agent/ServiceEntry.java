@@ -1,5 +1,6 @@
 package io.mooring.dialect.consul.agent;
 
+import io.mooring.api.registry.Regions;
 import io.mooring.catalogue.Endpoint;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.HealthCheck.State;
@@ -83,6 +84,13 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
       return withTaggedAddresses(all);
     }
 
+    private Service withoutMeta(List<String> keys) {
+      Map<String, String> rest = new TreeMap<>(meta);
+      keys.forEach(rest::remove);
+      return new Service(
+          id, name, address, port, taggedAddresses, tags, rest, weights, tagOverride);
+    }
+
     Service withWeights(Weights other) {
       return new Service(id, name, address, port, taggedAddresses, tags, meta, other, tagOverride);
     }
@@ -153,7 +161,10 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
     Instance instance = named.instance();
     ConsulDetails details = ConsulDetails.of(instance);
     Map<String, String> meta = new TreeMap<>(instance.metadata());
-    details.addedMeta().forEach(meta::remove);
+    // The other added keys only repeat the tags and the weight.
+    details.addedMeta().stream()
+        .filter(key -> !key.equals(Regions.METADATA_KEY))
+        .forEach(meta::remove);
     Service service =
         new Service(
             details.id(),
@@ -313,6 +324,18 @@ public record ServiceEntry(NodeEntry node, Service service, List<CheckEntry> che
   public ServiceEntry withWeight(int passing) {
     Weights weights = new Weights(passing, service.weights().warning());
     return new ServiceEntry(node, service.withWeights(weights), checks, index);
+  }
+
+  /**
+   * Returns this entry with only the {@code Meta} that its client sent. Nomad compares that with
+   * the agent's, and registers the service again whenever they differ.
+   */
+  ServiceEntry withRegisteredMeta(Instance instance) {
+    if (!service.meta().containsKey(Regions.METADATA_KEY)) {
+      return this;
+    }
+    List<String> added = ConsulDetails.of(instance).addedMeta();
+    return new ServiceEntry(node, service.withoutMeta(added), checks, index);
   }
 
   ServiceEntry withChecks(UnaryOperator<CheckEntry> change) {

@@ -1,5 +1,6 @@
 package io.mooring.dialect.consul.catalog;
 
+import io.mooring.api.registry.Regions;
 import io.mooring.catalogue.HealthCheck.State;
 import io.mooring.catalogue.Instance;
 import io.mooring.catalogue.Namespace;
@@ -157,9 +158,9 @@ public final class CatalogRoutes {
   }
 
   public void addTo(ConsulApi api) {
-    api.add("GET", "health/service/", call -> serveService(call, HEALTH));
-    api.add("GET", "catalog/service/", call -> serveService(call, CATALOG));
-    api.add("GET", "health/checks/", call -> serveService(call, CHECKS));
+    api.add("GET", "health/service/", call -> serveService(call, HEALTH, regionOf(call)));
+    api.add("GET", "catalog/service/", call -> serveService(call, CATALOG, ""));
+    api.add("GET", "health/checks/", call -> serveService(call, CHECKS, ""));
     api.add("GET", "health/state/", this::checksInState);
     api.add("GET", "catalog/services", this::serviceNames);
     api.add("GET", "catalog/nodes", this::nodes);
@@ -173,7 +174,17 @@ public final class CatalogRoutes {
 
   // Services.
 
-  private Future<HttpReply> serveService(ConsulRequest call, EntryRenderer routeRenderer) {
+  private String regionOf(ConsulRequest call) {
+    return call.wantsAllRegions() ? "" : registry.region();
+  }
+
+  /**
+   * Lists one service.
+   *
+   * @param region the region to prefer; empty to list all regions
+   */
+  private Future<HttpReply> serveService(
+      ConsulRequest call, EntryRenderer routeRenderer, String region) {
     String name = RegistryAccess.escapeSegment(call.requiredPathSuffix("service name"));
     EntryRenderer renderer = applySelection(call, routeRenderer);
     Namespace namespace = call.namespace();
@@ -208,12 +219,35 @@ public final class CatalogRoutes {
                   caches.names.lastRemovalRevision(reading.view(), namespace, name));
           long index = Math.max(instancesRevision, revisionedReading.revisions.ofNodes(services));
           PartKey key = PartKey.of(selector, name, services, reading);
-          Supplier<byte[]> encode = () -> encode(entries(reading, services, call), renderer);
+          Supplier<byte[]> encode =
+              () -> encode(chosenEntries(reading, services, call, renderer, region), renderer);
           return caches
               .parts
               .get(loop, key, revisionedReading.versionOf(services), encode)
               .map(part -> new IndexedResult(JsonParts.array(List.of(part)), index, revision));
         });
+  }
+
+  /**
+   * Chooses among the instances that the request selects, so that a tag or filter that matches
+   * nothing usable in this region finds the other regions' instances.
+   */
+  private static Stream<ServiceEntry> chosenEntries(
+      CatalogReading reading,
+      List<Service> services,
+      ConsulRequest call,
+      EntryRenderer selection,
+      String region) {
+    Predicate<ListedInstance> isSelectedAndUp =
+        one -> {
+          ServiceEntry entry = one.toEntry(reading, call.settings().datacenter());
+          return entry.state() != State.CRITICAL && selection.render(entry).findAny().isPresent();
+        };
+    List<ListedInstance> all = ListedInstance.allOf(services, reading, tagsOf(call));
+    return entriesOf(
+        reading,
+        Regions.choose(all, isSelectedAndUp, region, one -> one.named().instance().region()),
+        call);
   }
 
   /**

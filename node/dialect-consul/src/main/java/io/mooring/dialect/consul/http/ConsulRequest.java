@@ -1,5 +1,6 @@
 package io.mooring.dialect.consul.http;
 
+import io.mooring.api.registry.Regions;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Requester;
 import io.mooring.registry.json.Fields;
@@ -28,9 +29,13 @@ public record ConsulRequest(
   private static final Set<String> NON_SELECTOR_PARAMETERS =
       Set.of("index", "wait", "token", "stale", "consistent", "cached", "pretty");
 
+  /** The {@code wait} that Prometheus sends with every query, including the first. */
+  private static final String PROMETHEUS_WAIT = "120000ms";
+
   /** Validates the parameters that all routes accept. */
   void checkCommonParameters() {
-    settings.requireLocal(text("dc"), text("partition"), text("peer"));
+    String datacenter = namesAllRegions() ? "" : text("dc");
+    settings.requireLocal(datacenter, text("partition"), text("peer"));
     if (has("stale") && has("consistent")) {
       throw Exchange.invalid("Cannot specify ?stale with ?consistent, conflicting semantics.");
     }
@@ -118,6 +123,19 @@ public record ConsulRequest(
     return Namespace.of(name);
   }
 
+  /**
+   * Returns whether the caller wants the instances of every region. Prometheus does, because it
+   * would otherwise stop scraping the other regions without any error. It sends the same query and
+   * {@code User-Agent} as Traefik and other Go callers, so only its {@code wait} identifies it.
+   */
+  public boolean wantsAllRegions() {
+    return namesAllRegions() || (text("wait").equals(PROMETHEUS_WAIT) && !has("passing"));
+  }
+
+  private boolean namesAllRegions() {
+    return text("dc").equals(Regions.ALL_DATACENTER);
+  }
+
   ConsulRequest withNode(String name) {
     return new ConsulRequest(exchange, settings, pathSuffix, name);
   }
@@ -153,6 +171,8 @@ public record ConsulRequest(
   public String selector() {
     Map<String, Object> selecting = new TreeMap<>(exchange.parameters());
     selecting.keySet().removeAll(NON_SELECTOR_PARAMETERS);
-    return JsonArray.of(exchange.rawPath(), namespace().name(), new JsonObject(selecting)).encode();
+    return JsonArray.of(
+            exchange.rawPath(), namespace().name(), new JsonObject(selecting), wantsAllRegions())
+        .encode();
   }
 }
