@@ -241,6 +241,18 @@ class ServicesCommandTest {
   }
 
   @Test
+  void aRegistrationGetsTheMembersRegionAndTheTableShowsIt() {
+    start("--region=eu");
+    terminal.output("register db tcp://10.0.0.7:5432");
+    terminal.output("register db tcp://10.0.0.8:5432 --meta region=us");
+
+    assertThat(terminal.output("services"))
+        .containsPattern("WEIGHT +REGION")
+        .containsPattern("10.0.0.7:5432 .* 100 +eu")
+        .containsPattern("10.0.0.8:5432 .* 100 +us");
+  }
+
+  @Test
   void anInstanceIsRegisteredInANamespaceByAUserWithItsRole() {
     start("--bcrypt-cost=4");
     for (String user : List.of("root", "ann")) {
@@ -254,12 +266,14 @@ class ServicesCommandTest {
     }
 
     String register = "register db postgres://10.0.0.7:5432 --ttl 1h --meta zone=eu-1 --user ann:p";
-    assertThat(terminal.output(register + " -n test")).isEqualTo("db 10.0.0.7:5432 is UP\n");
+    assertThat(terminal.output(register + " -n test --meta region=west"))
+        .isEqualTo("db 10.0.0.7:5432 is UP\n");
     assertThatThrownBy(() -> terminal.run(register)).hasMessage("register: permission denied");
     assertThatThrownBy(() -> terminal.run(register + " -n test --check tcp://10.0.0.7:5432"))
         .hasMessageContaining("--health-check-networks");
     assertThat(terminal.output("services -n test --user ann:p"))
-        .containsPattern("db +10.0.0.7:5432 +UP .*eu-1");
+        .containsPattern("db +10.0.0.7:5432 +UP .*eu-1")
+        .doesNotContain("REGION", "west");
     assertThat(listed("services --user root:p", "name")).isEmpty();
     assertThatThrownBy(() -> terminal.run("drain db 10.0.0.7:5432")).hasMessageContaining("--user");
     for (String command : List.of("drain db a", "deregister db a", "register db http://h:1")) {

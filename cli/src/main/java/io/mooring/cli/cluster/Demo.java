@@ -39,6 +39,9 @@ final class Demo implements AutoCloseable {
   private static final int PORT_OFFSET_STEP = 100;
   private static final List<String> ENGINES = List.of("lmdb", "rocksdb", "memory");
 
+  /** The members' region, followed by the read replicas'. */
+  private static final List<String> REGIONS = List.of("eu", "us");
+
   private final TemporaryDirectory directory;
   private final LocalCluster cluster;
   private final DemoServices services;
@@ -50,10 +53,10 @@ final class Demo implements AutoCloseable {
    */
   private final CompletableFuture<StartupException> firstFailure = new CompletableFuture<>();
 
-  private Demo(TemporaryDirectory directory, LocalCluster cluster) {
+  private Demo(TemporaryDirectory directory, LocalCluster cluster, boolean regions) {
     this.directory = directory;
     this.cluster = cluster;
-    this.services = new DemoServices(cluster.endpoints());
+    this.services = new DemoServices(cluster.endpoints(), regions ? REGIONS : List.of());
   }
 
   /**
@@ -61,7 +64,7 @@ final class Demo implements AutoCloseable {
    *
    * @throws StartupException if a member cannot start; all resources are released first
    */
-  static Demo start(ClusterOptions options, int readReplicas, PrintStream out) {
+  static Demo start(ClusterOptions options, int readReplicas, boolean regions, PrintStream out) {
     TemporaryDirectory directory = createTemporaryDirectory();
     LocalCluster cluster;
     MemberConfigs configs;
@@ -82,7 +85,10 @@ final class Demo implements AutoCloseable {
       int maxOffset =
           options.specifiesPortOffset() ? cluster.portOffset() : LocalCluster.MAX_PORT_OFFSET;
       cluster = onFreePorts(cluster, readReplicas, maxOffset);
-      configs = MemberConfigs.of(cluster, readReplicas, Map.of());
+      configs =
+          regions
+              ? inTwoRegions(cluster, readReplicas)
+              : MemberConfigs.of(cluster, readReplicas, Map.of());
     } catch (RuntimeException e) {
       delete(directory);
       throw e;
@@ -90,7 +96,7 @@ final class Demo implements AutoCloseable {
     if (!options.specifiesPortOffset() && cluster.portOffset() != 0) {
       out.printf("The default ports are in use; using --port-offset %s.%n", cluster.portOffset());
     }
-    Demo demo = new Demo(directory, cluster);
+    Demo demo = new Demo(directory, cluster, regions);
     try {
       demo.run(configs, out);
       return demo;
@@ -116,6 +122,21 @@ final class Demo implements AutoCloseable {
             "--auto-compaction-retention=10m",
             DemoDatabases.ALLOW_PROBES_FLAG);
     return requested.withFlags(Stream.concat(demoFlags, requested.flags().stream()).toList());
+  }
+
+  private static MemberConfigs inTwoRegions(LocalCluster cluster, int readReplicas) {
+    if (!MemberConfigs.of(cluster, Map.of()).all().getFirst().region().isEmpty()) {
+      throw UsageException.invalid("regions: the demo names its regions, so omit --region");
+    }
+    List<NodeConfig> all =
+        new ArrayList<>(
+            MemberConfigs.of(cluster, Map.of("MOORING_REGION", REGIONS.getFirst())).all());
+    MemberConfigs.of(cluster, readReplicas, Map.of("MOORING_REGION", REGIONS.getLast()))
+        .all()
+        .stream()
+        .skip(all.size())
+        .forEach(all::add);
+    return new MemberConfigs(all);
   }
 
   /**
@@ -195,6 +216,10 @@ final class Demo implements AutoCloseable {
         memberCount, String.join(", ", cluster.engines()));
     replicas.forEach(
         it -> out.printf("Read replica %s: %s%n", it.name(), it.urls().advertiseClient().get(0)));
+    if (!services.regions().isEmpty()) {
+      out.printf(
+          "Regions: %s (members), %s (read replicas)%n", REGIONS.getFirst(), REGIONS.getLast());
+    }
     out.println();
     ConsoleUrl.of(configs.all().get(0)).ifPresent(url -> out.printf("Console: %s%n%n", url));
     configs.dnsAddresses().ifPresent(addresses -> out.printf("DNS: %s%n%n", addresses));

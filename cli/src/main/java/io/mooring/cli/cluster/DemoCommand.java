@@ -38,6 +38,14 @@ public final class DemoCommand implements Command {
         (int) OptionValues.number("read-replicas", text, 0, LocalCluster.MAX_MEMBERS - 1);
   }
 
+  @Option(
+      names = "--regions",
+      order = 5,
+      description =
+          "Run two regions: the members in eu, and at least one read replica in us. Most sample"
+              + " services have instances in both")
+  private boolean regions;
+
   @Override
   public List<String> takeServerFlags(List<String> words) {
     return options.takeServerFlags(words);
@@ -46,7 +54,9 @@ public final class DemoCommand implements Command {
   @Override
   public int run(Invocation invocation) {
     Signals.exitWithStatusZero();
-    Demo demo = Demo.start(options, readReplicas, invocation.out());
+    Demo demo =
+        Demo.start(
+            options, regions ? Math.max(1, readReplicas) : readReplicas, regions, invocation.out());
     Runtime.getRuntime().addShutdownHook(new Thread(demo::exit, "shutdown"));
     return RUNNING;
   }

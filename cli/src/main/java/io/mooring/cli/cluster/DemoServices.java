@@ -1,5 +1,6 @@
 package io.mooring.cli.cluster;
 
+import io.mooring.api.registry.Regions;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.client.Put;
@@ -32,15 +33,25 @@ final class DemoServices implements AutoCloseable {
   private static final long REPLACEMENT_INTERVAL_NS = TimeUnit.SECONDS.toNanos(10);
 
   private final RemoteCluster cluster;
+  private final List<String> regions;
   private final DemoWorkload workload;
   private final DemoDatabases databases;
   private final Queue<Registration> registrations = new ConcurrentLinkedQueue<>();
 
-  /** Creates the services for a comma-separated list of client URLs. */
-  DemoServices(String endpoints) {
+  /**
+   * Creates the services for a comma-separated list of client URLs.
+   *
+   * @param regions the regions over which to spread each service's instances; may be empty
+   */
+  DemoServices(String endpoints, List<String> regions) {
+    this.regions = regions;
     cluster = new RemoteCluster(Map.of("endpoints", endpoints), Duration.ofSeconds(30));
     workload = new DemoWorkload(endpoints);
     databases = new DemoDatabases(cluster);
+  }
+
+  List<String> regions() {
+    return regions;
   }
 
   /** Registers the initial instances. Blocks. */
@@ -100,16 +111,20 @@ final class DemoServices implements AutoCloseable {
     return cluster.client().registry().register(instance(number, "10.0.0." + (1 + number % 250)));
   }
 
-  private static ServiceInstance instance(int number, String host) {
+  private ServiceInstance instance(int number, String host) {
     boolean canary = number % 7 == 6;
-    return ServiceInstance.builder(NAMES.get(number % NAMES.size()), "http://" + host + ":8080")
-        .endpoint("grpc://" + host + ":9090")
-        .version("1." + number / INSTANCES + ".0")
-        .zone(zone(number))
-        .weight(canary ? 10 : 100)
-        .metadata("team", TEAMS.get(number % TEAMS.size()))
-        .metadata("track", canary ? "canary" : "stable")
-        .build();
+    var builder =
+        ServiceInstance.builder(NAMES.get(number % NAMES.size()), "http://" + host + ":8080")
+            .endpoint("grpc://" + host + ":9090")
+            .version("1." + number / INSTANCES + ".0")
+            .zone(zone(number))
+            .weight(canary ? 10 : 100)
+            .metadata("team", TEAMS.get(number % TEAMS.size()))
+            .metadata("track", canary ? "canary" : "stable");
+    if (!regions.isEmpty()) {
+      builder.metadata(Regions.METADATA_KEY, regions.get(number % regions.size()));
+    }
+    return builder.build();
   }
 
   private static String zone(int number) {

@@ -67,6 +67,15 @@ final class CatalogueHttp {
     }
   }
 
+  /** Returns whether the first endpoint that responds was started with {@code --region}. */
+  static boolean hasRegion(RemoteCluster cluster) {
+    try {
+      return requestPrefixes(cluster).body().containsKey("region");
+    } catch (IOException e) {
+      return false; // as for etcd, or over a Unix socket
+    }
+  }
+
   private static Response requestPrefixes(RemoteCluster cluster) throws IOException {
     Duration timeout = Collections.min(List.of(LOCAL_TIMEOUT, cluster.transport().timeout()));
     return call(cluster, "prefixes", null, timeout);

@@ -1,8 +1,11 @@
 package io.mooring.cli.registry;
 
+import io.mooring.api.registry.Regions;
 import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.Instance;
+import io.mooring.cli.command.TextTable;
 import io.vertx.core.json.JsonObject;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -61,7 +64,23 @@ record InstanceRow(
     return reasons.filter(reason -> !reason.isEmpty()).findFirst().orElse("");
   }
 
-  List<String> cells() {
+  static TextTable table(List<InstanceRow> rows, boolean withRegion) {
+    List<String> titles =
+        new ArrayList<>(
+            List.of("SERVICE", "ID", "STATUS", "ENDPOINTS", "VERSION", "ZONE", "WEIGHT"));
+    if (withRegion) {
+      titles.add("REGION");
+    }
+    TextTable table = new TextTable(titles.toArray(String[]::new));
+    rows.forEach(row -> table.add(row.cells().subList(0, titles.size())));
+    return table;
+  }
+
+  String region() {
+    return metadata.get(Regions.METADATA_KEY) instanceof String region ? region : "";
+  }
+
+  private List<String> cells() {
     return List.of(
         service,
         id,
@@ -69,7 +88,8 @@ record InstanceRow(
         String.join(",", endpoints),
         version,
         metadata.get("zone") instanceof String zone ? zone : "",
-        Integer.toString(weight));
+        Integer.toString(weight),
+        region());
   }
 
   JsonObject json() {

@@ -7,7 +7,6 @@ import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
 import io.mooring.cli.command.SafeText;
-import io.mooring.cli.command.TextTable;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.registry.RemoteCatalogue.Consistency;
 import io.mooring.client.MooringException;
@@ -100,7 +99,7 @@ public final class ServicesCommand extends ClientCommand {
       if (e.reason() != MooringException.Reason.UNAVAILABLE) {
         throw e;
       }
-      print(readLastKnown(cluster, sources, invocation).orElseThrow(() -> e), invocation);
+      print(readLastKnown(cluster, sources, invocation).orElseThrow(() -> e), cluster, invocation);
       invocation.printError(
           "this is a member's last known list, which may be out of date: " + e.getMessage());
       return 1;
@@ -112,7 +111,7 @@ public final class ServicesCommand extends ClientCommand {
               "mooring: only the default prefixes were read because the server did not report its"
                   + " own; see --catalogue-prefixes");
     }
-    print(rows, invocation);
+    print(rows, cluster, invocation);
     // Fetch the notes only if the catalog API has just responded, so that they cannot add a
     // timeout.
     if (name != null && !isJsonOutput() && prefixes == null && extraPrefixes.isPresent()) {
@@ -162,7 +161,7 @@ public final class ServicesCommand extends ClientCommand {
     }
   }
 
-  private void print(List<InstanceRow> rows, Invocation invocation) {
+  private void print(List<InstanceRow> rows, RemoteCluster cluster, Invocation invocation) {
     Stream<InstanceRow> sorted =
         rows.stream()
             .sorted(Comparator.comparing(InstanceRow::service).thenComparing(InstanceRow::id));
@@ -173,10 +172,11 @@ public final class ServicesCommand extends ClientCommand {
     } else if (isJsonOutput()) {
       sorted.forEach(row -> invocation.out().println(SafeText.json(row.json())));
     } else {
-      TextTable table =
-          new TextTable("SERVICE", "ID", "STATUS", "ENDPOINTS", "VERSION", "ZONE", "WEIGHT");
-      sorted.forEach(row -> table.add(row.cells()));
-      invocation.out().print(table);
+      // Without --region, this metadata key means nothing to Mooring.
+      boolean withRegion =
+          rows.stream().anyMatch(row -> !row.region().isEmpty())
+              && CatalogueHttp.hasRegion(cluster);
+      invocation.out().print(InstanceRow.table(sorted.toList(), withRegion));
     }
   }
 

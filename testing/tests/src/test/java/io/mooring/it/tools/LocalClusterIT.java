@@ -199,7 +199,7 @@ class LocalClusterIT {
     Path temporary = Files.createDirectory(temp.resolve("tmp"));
     List<String> command = new ArrayList<>(ServerProcess.javaCommand());
     command.add(1, "-Djava.io.tmpdir=" + temporary);
-    command.addAll(List.of("demo", "--read-replicas=1", "--port-offset=" + offset));
+    command.addAll(List.of("demo", "--read-replicas=1", "--regions", "--port-offset=" + offset));
     command.addAll(List.of("--", "--listen-dns", "127.0.0.1:" + (DNS_PORT + offset)));
     try (ServerProcess demo = ServerProcess.run(command, Map.of(), 0)) {
       demo.awaitOutput("Press Ctrl-C");
@@ -215,7 +215,10 @@ class LocalClusterIT {
       Awaitility.await()
           .until(() -> get(2379 + offset, "/locks/") > 0 && get(2379 + offset, "/shop/") > 20);
       assertThat(new Terminal().output("services cart --endpoints 127.0.0.1:" + (2379 + offset)))
-          .containsPattern("cart +10.0.0.\\d+:8080 +UP");
+          .containsPattern("cart +10.0.0.\\d+:8080 +UP .* eu\\s")
+          .containsPattern("cart +10.0.0.\\d+:8080 +UP .* us\\s");
+      assertThat(new CatalogueClient(42379 + offset).get("prefixes").getString("region"))
+          .isEqualTo("us");
       CatalogueClient catalogue = new CatalogueClient(2379 + offset);
       Awaitility.await()
           .untilAsserted(() ->

@@ -177,7 +177,9 @@ function status(instance) {
  * @param {Options['select']} select
  */
 function metadata(instance, filter, select) {
-  const chips = Object.entries(instance.metadata).filter(([key]) => key !== 'weight').map(([key, value]) => {
+  const entries = Object.entries(instance.metadata).filter(([key]) => key !== 'weight');
+  // The region decides who calls the instance, so it is never folded away.
+  const chips = entries.toSorted(([a], [b]) => Number(b === 'region') - Number(a === 'region')).map(([key, value]) => {
     const entry = `${key}=${value}`;
     return html`<button
       class="chip"
