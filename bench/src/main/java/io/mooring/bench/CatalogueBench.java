@@ -42,6 +42,12 @@ final class CatalogueBench extends Workload {
   @Option(names = "--seconds", description = "Duration of each phase of a round [3s]")
   private double seconds = 3;
 
+  @Option(
+      names = "--region",
+      paramLabel = "NAME",
+      description = "Region of the member, to measure the cost of choosing local instances")
+  private String region = "";
+
   private final Metric aQueries =
       metrics.rate("DNS answers, A", "each response lists all addresses of a service");
   private final Metric srvQueries =
@@ -117,7 +123,11 @@ final class CatalogueBench extends Workload {
 
   private ConnectedTarget start(ConnectedTarget baseTarget, String suffix, List<String> flags)
       throws IOException {
-    ConnectedTarget member = baseTarget.startVariant(suffix, List.of(flags));
+    List<String> all = new ArrayList<>(flags);
+    if (!region.isEmpty()) {
+      all.add("--region=" + region);
+    }
+    ConnectedTarget member = baseTarget.startVariant(suffix, List.of(all));
     member.fill();
     member.clientPool().register(instances());
     return member;

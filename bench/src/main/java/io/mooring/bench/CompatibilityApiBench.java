@@ -60,6 +60,12 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
   double seconds = 3;
 
   @Option(
+      names = "--region",
+      paramLabel = "NAME",
+      description = "Region of the member, to measure the cost of choosing local instances")
+  private String region = "";
+
+  @Option(
       names = "--jobs",
       paramLabel = "A,B",
       split = ",",
@@ -147,7 +153,8 @@ abstract sealed class CompatibilityApiBench extends Workload permits EurekaBench
   }
 
   final ConnectedTarget startMember(Turn turn, int port) throws IOException {
-    List<String> flags = List.of("--listen-" + protocol.lowerCaseName() + "=127.0.0.1:" + port);
+    String listen = "--listen-" + protocol.lowerCaseName() + "=127.0.0.1:" + port;
+    List<String> flags = region.isEmpty() ? List.of(listen) : List.of(listen, "--region=" + region);
     return turn.target.startVariant(protocol.lowerCaseName(), List.of(flags));
   }
 
