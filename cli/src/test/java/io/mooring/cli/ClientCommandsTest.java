@@ -106,6 +106,7 @@ class ClientCommandsTest {
           """)
   void anOptionWithoutEffectIsNamedAndTheCommandGoesOn(String line, String options) {
     terminal.output("put noted v");
+    terminal.output("put -n test /noted v");
     terminal.output(line);
     assertThat(String.join(", ", terminal.ignoredOptions())).isEqualTo(options);
     assertThat(terminal.err()).doesNotContain("secret");

@@ -2,6 +2,7 @@ package io.mooring.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
 
 import com.sun.net.httpserver.HttpServer;
 import io.mooring.base.StartupException;
@@ -235,7 +236,7 @@ class ServicesCommandTest {
         .containsExactly(
             "mooring: namespace default has no service crat; did you mean cart?",
             "mooring: cart has no instance west2; did you mean west-2? Available: east-1, west-2",
-            "mooring: namespace test has no service cart; see --namespace");
+            "mooring: no such namespace: test");
     assertThatThrownBy(() -> terminal.run("weight cart east-1 0")).hasMessageContaining("drain");
     assertThat(api.each("controls", "id")).isEmpty();
   }
@@ -253,6 +254,47 @@ class ServicesCommandTest {
   }
 
   @Test
+  void anUnknownOrForbiddenNamespaceIsNamed() {
+    start("--bcrypt-cost=4");
+    terminal.output("user add root:p");
+    terminal.output("user add ann:p");
+    terminal.output("auth namespace pay");
+    terminal.output("auth service cart -n shop --grant ann");
+    terminal.output("auth enable");
+    List<String> listings =
+        List.of(
+            "services", "services --departed", "services cart --watchers", "ls", "get / --prefix");
+    for (String command : listings) {
+      terminal.output(command + " -n pay --user root:p");
+      assertThat(terminal.run(command + " -n paay --user root:p")).as(command).isEqualTo(3);
+      assertThat(terminal.err().lines().toList().getLast())
+          .startsWith("mooring: no such namespace: paay; did you mean pay?");
+      assertThatThrownBy(() -> terminal.run(command + " -n pay --user ann:p"), command)
+          .hasMessageMatching(".*permission denied.*(namespace pay|/namespaces/pay/.*)");
+    }
+    assertThatThrownBy(() -> terminal.run("drain cart a -n pay --user ann:p"))
+        .hasMessageContainingAll("permission denied", "namespace pay");
+    terminal.output("services --departed -n shop --user ann:p");
+    terminal.output("services cart --watchers -n shop --user ann:p");
+  }
+
+  @Test
+  void itListsTheClientsThatWatchAService() {
+    start("--console=false");
+    try (MooringClient shop = MooringClient.connect("127.0.0.1:" + api.port())) {
+      shop.blocking().register(ServiceInstance.builder("shop", "http://10.0.0.1:80").build());
+      shop.blocking().discover("pay");
+      await()
+          .untilAsserted(() ->
+              assertThat(terminal.output("services pay --watchers").replaceAll(" +", " "))
+                  .isEqualTo("APPLICATION USER ADDRESS WATCHES\nshop - 127.0.0.1 this service\n"));
+      assertThat(listed("services pay --watchers", "address")).containsExactly("127.0.0.1");
+      assertThat(listed("services payments --watchers", "address")).isEmpty();
+    }
+    assertThatThrownBy(() -> terminal.run("services --watchers")).hasMessageContaining("NAME");
+  }
+
+  @Test
   void anInstanceIsRegisteredInANamespaceByAUserWithItsRole() {
     start("--bcrypt-cost=4");
     for (String user : List.of("root", "ann")) {
@@ -260,15 +302,14 @@ class ServicesCommandTest {
     }
     api.rpc("auth/user/grant", "{'user':'root','role':'root'}");
     api.rpc("auth/enable", "{}");
-    for (int again = 0; again < 2; again++) {
-      assertThat(terminal.output("auth namespace test --grant ann --user root:p"))
-          .contains("/namespaces/test/");
-    }
+    assertThat(terminal.output("auth namespace test --grant ann --user root:p"))
+        .contains("/namespaces/test/");
 
     String register = "register db postgres://10.0.0.7:5432 --ttl 1h --meta zone=eu-1 --user ann:p";
     assertThat(terminal.output(register + " -n test --meta region=west"))
         .isEqualTo("db 10.0.0.7:5432 is UP\n");
-    assertThatThrownBy(() -> terminal.run(register)).hasMessage("register: permission denied");
+    assertThatThrownBy(() -> terminal.run(register))
+        .hasMessage("register: permission denied in namespace default");
     assertThatThrownBy(() -> terminal.run(register + " -n test --check tcp://10.0.0.7:5432"))
         .hasMessageContaining("--health-check-networks");
     assertThat(terminal.output("services -n test --user ann:p"))

@@ -22,6 +22,7 @@ import io.mooring.console.Console;
 import io.mooring.console.Diagnostics;
 import io.mooring.console.DnsRoutes;
 import io.mooring.console.LastContactTracker;
+import io.mooring.console.LeaseOwners;
 import io.mooring.console.MemberActivity;
 import io.mooring.console.MemberStats;
 import io.mooring.console.ServiceWatchers;
@@ -287,6 +288,7 @@ final class ClientApi {
             loopServices.access(),
             readers,
             core.store().admission().quotas(),
+            catalogService,
             this::sharedClusterState);
     for (HttpApi api : HttpApi.values()) {
       if (!api.isEnabled(opened.config)) {
@@ -411,6 +413,7 @@ final class ClientApi {
             hubs,
             httpTraffic,
             readers),
+        new LeaseOwners(consensus, readers),
         services.maintenanceService(loopServices, administration),
         consensus,
         leases);

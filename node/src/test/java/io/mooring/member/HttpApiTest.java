@@ -34,6 +34,9 @@ class HttpApiTest {
           "POST /diagnostics/usage",
           "POST /diagnostics/clients",
           "POST /diagnostics/quotas",
+          "POST /diagnostics/watchers",
+          "POST /diagnostics/lease-owners",
+          "POST /diagnostics/leases",
           "POST /console/api/usage",
           "POST /catalogue/v1/register");
 

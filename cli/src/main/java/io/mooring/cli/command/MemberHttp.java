@@ -26,7 +26,17 @@ public final class MemberHttp {
   private static final int CONNECT_TIMEOUT_MS = 3_000;
 
   /** An HTTP response. {@code body} is empty unless the response body is a JSON object. */
-  public record Response(int status, JsonObject body) {}
+  public record Response(int status, JsonObject body) {
+
+    /** Returns a suffix that names the request's namespace if access was denied, or else "". */
+    public String deniedNamespace(@Nullable JsonObject request) {
+      return status == HttpURLConnection.HTTP_FORBIDDEN
+              && request != null
+              && request.getValue("namespace") instanceof String namespace
+          ? " in namespace " + namespace
+          : "";
+    }
+  }
 
   private MemberHttp() {}
 

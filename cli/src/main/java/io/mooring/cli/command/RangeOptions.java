@@ -1,5 +1,6 @@
 package io.mooring.cli.command;
 
+import io.mooring.catalogue.Namespace;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
 import io.mooring.client.Get;
@@ -31,6 +32,11 @@ public final class RangeOptions {
   /** Returns the selected range, or throws {@link UsageException}. */
   public KeyRange range() {
     return namespace.range(flags.range(key, end));
+  }
+
+  /** Returns the namespace that was selected with the option, or else the default one. */
+  public Namespace namespace() {
+    return namespace.get();
   }
 
   /** Returns whether the arguments select a single key rather than a range. */

@@ -1,6 +1,7 @@
 package io.mooring.cli.inspect;
 
 import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.DiagnosticsHttp;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.MemberFormat;
 import io.mooring.cli.command.OptionValues;

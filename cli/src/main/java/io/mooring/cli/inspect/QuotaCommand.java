@@ -2,9 +2,12 @@ package io.mooring.cli.inspect;
 
 import com.google.protobuf.ByteString;
 import io.mooring.api.error.EtcdError;
+import io.mooring.catalogue.Namespace;
 import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.DiagnosticsHttp;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.MemberFormat;
+import io.mooring.cli.command.Namespaces;
 import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.TextTable;
@@ -132,7 +135,7 @@ public final class QuotaCommand extends ClientCommand {
         "Set limits for a namespace or key prefix.",
         "",
         "Limits that you omit stay unchanged, and the value none removes a limit. A limit below the"
-            + " current usage deletes nothing."
+            + " current usage deletes nothing. Prints nothing if the limits are already set."
       })
   static final class SetQuota extends Change {
     private static final String NONE = "none";
@@ -164,15 +167,24 @@ public final class QuotaCommand extends ClientCommand {
         throw UsageException.invalid("specify at least one of --bytes, --keys and --writes");
       }
       applyTo(QuotaLimits.NONE); // validates the options before connecting
-      QuotaLimits limits = applyTo(stored(cluster.client().blocking().get(scope.key())));
+      QuotaLimits previous = stored(cluster.client().blocking().get(scope.key()));
+      QuotaLimits limits = applyTo(previous);
       if (limits.equals(QuotaLimits.NONE)) {
         throw UsageException.invalid("a quota needs at least one limit; use mooring quota delete");
       }
-      cluster.client().blocking().put(scope.key(), limits.toJson().encode());
-      print(
-          invocation,
-          SafeText.message("set the quota of " + scope),
-          JsonObject.of("quota", scope.toString()).mergeIn(limits.toJson()));
+      Namespaces.warnIfUnknown(cluster, Namespace.ofKey(scope.prefix()), scope.key(), invocation);
+      boolean changed = !limits.equals(previous);
+      if (changed) {
+        cluster.client().blocking().put(scope.key(), limits.toJson().encode());
+      }
+      if (changed || isJsonOutput()) {
+        print(
+            invocation,
+            SafeText.message("set the quota of " + scope),
+            JsonObject.of("quota", scope.toString())
+                .mergeIn(limits.toJson())
+                .put("changed", changed));
+      }
       return 0;
     }
 

@@ -1,6 +1,7 @@
 package io.mooring.cli.inspect;
 
 import io.mooring.cli.command.ClientCommand;
+import io.mooring.cli.command.DiagnosticsHttp;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.MemberFormat;
 import io.mooring.cli.command.OptionValues;
@@ -25,7 +26,10 @@ import picocli.CommandLine.Option;
       "Rates are averages over the last 10 to 20 seconds, across all members, read replicas"
           + " and APIs except DNS."
           + " RECEIVED is what the cluster received from the client, and SENT is what it sent."
-          + " Requires the root role. Exits with 1 if a member did not report its clients."
+          + " Requires the root role. Exits with 1 if a member did not report its clients.",
+      "",
+      "With --sort leases, it lists the users who hold the most leases instead. The user - stands"
+          + " for leases granted without authentication, or before all members last restarted."
     })
 public final class TopCommand extends ClientCommand {
 
@@ -33,7 +37,8 @@ public final class TopCommand extends ClientCommand {
       names = "--sort",
       order = 10,
       paramLabel = "COLUMN",
-      description = "Sort by bytes, requests, watchers, rejections or connections (default: bytes)")
+      description =
+          "Sort by bytes, requests, watchers, rejections, connections or leases (default: bytes)")
   private String sort = "bytes";
 
   @Option(
@@ -50,12 +55,16 @@ public final class TopCommand extends ClientCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    if (!sort.matches("bytes|requests|watchers|rejections|connections")) {
+    if (!sort.matches("bytes|requests|watchers|rejections|connections|leases")) {
       throw UsageException.invalid(
-          "sort", sort, "must be bytes, requests, watchers, rejections or connections");
+          "sort", sort, "must be bytes, requests, watchers, rejections, connections or leases");
     }
     JsonObject query =
         JsonObject.of("sort", sort, "limit", OptionValues.number("limit", limit, 1, 1000));
+    if (sort.equals("leases")) {
+      printLeaseOwners(cluster, invocation, query);
+      return 0;
+    }
     JsonObject result = DiagnosticsHttp.call(cluster, invocation, "clients", query, none -> {});
 
     TextTable table =
@@ -88,6 +97,23 @@ public final class TopCommand extends ClientCommand {
               .formatted(SafeText.of(member.getString("member")), member.getString("reason")));
     }
     return missing.isEmpty() ? 0 : 1;
+  }
+
+  private void printLeaseOwners(RemoteCluster cluster, Invocation invocation, JsonObject query) {
+    List<JsonObject> owners =
+        DiagnosticsHttp.call(cluster, invocation, "lease-owners", query, none -> {})
+            .getJsonArray("owners")
+            .stream()
+            .map(JsonObject.class::cast)
+            .toList();
+    if (isJsonOutput()) {
+      owners.forEach(owner -> invocation.out().println(SafeText.json(owner)));
+    } else {
+      TextTable table = new TextTable("USER", "LEASES");
+      owners.forEach(
+          it -> table.add(List.of(it.getString("user"), it.getLong("leases").toString())));
+      invocation.out().print(table);
+    }
   }
 
   private static List<String> row(JsonObject client) {

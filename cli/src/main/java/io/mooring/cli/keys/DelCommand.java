@@ -2,6 +2,7 @@ package io.mooring.cli.keys;
 
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.Namespaces;
 import io.mooring.cli.command.RangeOptions;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
@@ -38,7 +39,7 @@ public final class DelCommand extends ClientCommand {
     } else {
       print(result, invocation.out());
     }
-    if (result.deleted() == 0) {
+    if (result.deleted() == 0 && !Namespaces.reportUnknown(cluster, keys.namespace(), invocation)) {
       keys.suggestPrefix(cluster.client().blocking(), Get::of, invocation);
     }
     return 0;

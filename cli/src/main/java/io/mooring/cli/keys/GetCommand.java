@@ -3,6 +3,7 @@ package io.mooring.cli.keys;
 import io.mooring.base.StartupException;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.Namespaces;
 import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.RangeOptions;
 import io.mooring.cli.command.SafeText;
@@ -99,6 +100,9 @@ public final class GetCommand extends ClientCommand {
     if (countOnly) {
       long count = client.execute(get.countOnly()).count();
       invocation.out().println(isJsonOutput() ? new JsonObject().put("count", count) : count);
+      if (count == 0) {
+        Namespaces.reportUnknown(cluster, keys.namespace(), invocation);
+      }
       return 0;
     }
     // In ascending key order, the read is paginated, so the range can have any size.
@@ -106,6 +110,9 @@ public final class GetCommand extends ClientCommand {
         single || !sortBy.equalsIgnoreCase("key") || isDescending()
             ? client.execute(sorted(get)).keyValues().iterator()
             : client.scan(get).iterator();
+    if (!found.hasNext() && Namespaces.reportUnknown(cluster, keys.namespace(), invocation)) {
+      return NOT_FOUND;
+    }
     if (single && !found.hasNext()) {
       invocation.err().println("mooring: no such key: " + SafeText.of(range.start().toArray()));
       keys.suggestPrefix(client, this::request, invocation);

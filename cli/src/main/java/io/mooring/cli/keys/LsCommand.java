@@ -1,14 +1,12 @@
 package io.mooring.cli.keys;
 
-import static io.mooring.client.BlockingClient.await;
-
 import io.mooring.base.StartupException;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.Namespaces;
 import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
-import io.mooring.client.Auth;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
 import io.mooring.client.Get;
@@ -88,6 +86,9 @@ public final class LsCommand extends ClientCommand {
       invocation.printError("listing only the keys that this user may read");
       readable.forEach(subrange -> list(client, subrange, prefixLength, invocation.out()));
     }
+    if (childCount == 0 && Namespaces.reportUnknown(cluster, namespace.get(), invocation)) {
+      return NOT_FOUND;
+    }
     if (childCount == 0 && !prefix.isEmpty()) {
       invocation.printError("no keys under " + SafeText.of(range.start().toArray()));
       return NOT_FOUND;
@@ -146,16 +147,7 @@ public final class LsCommand extends ClientCommand {
 
   /** Returns the parts of a range that the user's roles may read, ordered by their first key. */
   private static List<KeyRange> readableRanges(RemoteCluster cluster, KeyRange range) {
-    var authRequest = cluster.authenticateRequest();
-    var tls = cluster.tls();
-    String user =
-        authRequest != null ? authRequest.getName() : tls != null ? tls.certificateUser() : null;
-    if (user == null) {
-      return List.of();
-    }
-    Auth auth = cluster.client().auth();
-    return await(auth.rolesOf(user)).stream()
-        .flatMap(role -> await(auth.permissionsOf(role)).stream())
+    return Namespaces.ownPermissions(cluster)
         .filter(permission -> permission.access() != Permission.Access.WRITE)
         .flatMap(permission -> Optional.ofNullable(intersection(range, permission.keys())).stream())
         .sorted(Comparator.comparing(KeyRange::start))

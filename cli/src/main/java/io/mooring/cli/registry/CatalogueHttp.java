@@ -148,7 +148,8 @@ final class CatalogueHttp {
     try {
       Response response = call(cluster, route + query, body, timeout);
       if (response.status() != HttpURLConnection.HTTP_OK) {
-        throw new StartupException(errorPrefix + SafeText.message(reason(response, cluster)));
+        String reason = reason(response, cluster) + response.deniedNamespace(body);
+        throw new StartupException(errorPrefix + SafeText.message(reason));
       }
       return response.body();
     } catch (IOException e) {

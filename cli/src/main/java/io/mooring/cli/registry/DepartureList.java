@@ -78,6 +78,10 @@ final class DepartureList {
         .put("framework", instance.getString("framework"));
   }
 
+  boolean isEmpty() {
+    return rows.isEmpty();
+  }
+
   void print(Invocation invocation, boolean json) {
     if (rows.isEmpty()) {
       invocation.err().println("mooring: no departures are recorded");

@@ -3,6 +3,7 @@ package io.mooring.cli.registry;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.Namespaces;
 import io.mooring.cli.command.SafeText;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonObject;
@@ -40,7 +41,9 @@ public final class DeregisterCommand extends ClientCommand {
             JsonObject.of("namespace", namespace.get().name(), "service", name, "id", id),
             timeout(CatalogueHttp.QUORUM_TIMEOUT));
     if (!response.getBoolean("deleted")) {
-      invocation.err().println("mooring: no such instance: " + SafeText.of(name + " " + id));
+      if (!Namespaces.reportUnknown(cluster, namespace.get(), invocation)) {
+        invocation.err().println("mooring: no such instance: " + SafeText.of(name + " " + id));
+      }
       return NOT_FOUND;
     }
     invocation.out().println(isJsonOutput() ? SafeText.json(response) : "OK");

@@ -6,6 +6,7 @@ import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Hints;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.Namespaces;
 import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
@@ -161,6 +162,9 @@ public abstract class OverrideCommand extends ClientCommand {
         OverrideClient.of(cluster, name, Instant.now(), timeout(CatalogueHttp.QUORUM_TIMEOUT));
     if (overrides.status() == null
         && !(command.equals("undrain") && overrides.hasOrphanedDrain())) {
+      if (Namespaces.reportUnavailable(cluster, namespace.get(), invocation)) {
+        return NOT_FOUND;
+      }
       invocation.err().println("mooring: " + notFoundMessage(overrides));
       if (overrides instanceof KvOverrideClient) {
         invocation.err().println("mooring: without --user, only the default prefixes are read");

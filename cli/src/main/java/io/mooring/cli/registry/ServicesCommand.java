@@ -1,11 +1,14 @@
 package io.mooring.cli.registry;
 
+import io.mooring.api.error.EtcdError;
 import io.mooring.base.StartupException;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Service;
+import io.mooring.catalogue.ServiceName;
 import io.mooring.cli.command.ClientCommand;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.Namespaces;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
 import io.mooring.cli.registry.RemoteCatalogue.Consistency;
@@ -35,10 +38,11 @@ import picocli.CommandLine.Parameters;
       "",
       "Lists the instances of all supported frameworks, as the console does. Keys that cannot be"
           + " decoded are reported on standard error. Only instances with the status UP receive"
-          + " traffic. Exits with 3 if NAME has no instances. Without a quorum, it prints a"
-          + " member's last known list and exits with 1.",
+          + " traffic. Exits with 3 if NAME has no instances or the namespace does not exist."
+          + " Without a quorum, it prints a member's last known list and exits with 1.",
       "",
-      "To find out why an instance disappeared, use --departed."
+      "To find out why an instance disappeared, use --departed. To find out who depends on a"
+          + " service, use --watchers."
     })
 public final class ServicesCommand extends ClientCommand {
 
@@ -63,6 +67,12 @@ public final class ServicesCommand extends ClientCommand {
       description = "List the instances that have recently left, with the time and the cause")
   private boolean departed;
 
+  @Option(
+      names = "--watchers",
+      order = 9,
+      description = "List the clients that watch NAME; those that poll or use DNS are not listed")
+  private boolean watchers;
+
   @Mixin private NamespaceOption namespace = new NamespaceOption();
 
   @Override
@@ -76,13 +86,11 @@ public final class ServicesCommand extends ClientCommand {
       throw UsageException.invalid(
           "services: the name must not be empty or contain control characters");
     }
-    if (departed) {
+    if (departed || watchers) {
       if (prefixes != null) {
         invocation.noteIgnored("--catalogue-prefixes", "the member's own catalog is listed");
       }
-      DepartureList.read(cluster, namespace.get(), name, cluster.transport().timeout())
-          .print(invocation, isJsonOutput());
-      return 0;
+      return watchers ? listWatchers(cluster, invocation) : listDepartures(cluster, invocation);
     }
     Optional<List<String>> extraPrefixes =
         prefixes == null
@@ -104,6 +112,9 @@ public final class ServicesCommand extends ClientCommand {
           "this is a member's last known list, which may be out of date: " + e.getMessage());
       return 1;
     }
+    if (rows.isEmpty() && Namespaces.reportUnknown(cluster, namespace.get(), invocation)) {
+      return NOT_FOUND;
+    }
     if (extraPrefixes.isEmpty()) {
       invocation
           .err()
@@ -118,6 +129,38 @@ public final class ServicesCommand extends ClientCommand {
       noteDepartures(cluster, name, rows, invocation);
     }
     return rows.isEmpty() && name != null ? NOT_FOUND : 0;
+  }
+
+  @Override
+  protected @Nullable String explain(EtcdError rejection, RemoteCluster cluster) {
+    return rejection == EtcdError.PERMISSION_DENIED
+        ? "permission denied: this user may not read %s in namespace %s"
+            .formatted(
+                name == null ? "all services" : "service " + SafeText.of(name), namespace.get())
+        : null;
+  }
+
+  private int listDepartures(RemoteCluster cluster, Invocation invocation) {
+    DepartureList list =
+        DepartureList.read(cluster, namespace.get(), name, cluster.transport().timeout());
+    if (list.isEmpty() && Namespaces.reportUnavailable(cluster, namespace.get(), invocation)) {
+      return NOT_FOUND;
+    }
+    list.print(invocation, isJsonOutput());
+    return 0;
+  }
+
+  private int listWatchers(RemoteCluster cluster, Invocation invocation) {
+    if (name == null || departed) {
+      throw UsageException.syntax("--watchers requires NAME, and cannot be used with --departed");
+    }
+    WatcherList list =
+        WatcherList.read(cluster, new ServiceName(namespace.get(), name), invocation);
+    if (list.isEmpty() && Namespaces.reportUnknown(cluster, namespace.get(), invocation)) {
+      return NOT_FOUND;
+    }
+    list.print(invocation, isJsonOutput());
+    return list.isComplete() ? 0 : 1;
   }
 
   private void noteDepartures(

@@ -69,10 +69,19 @@ class TopCommandTest {
     assertThat(busiest("--sort=bytes").getDouble("received_bytes_per_second"))
         .isGreaterThan(10_000);
 
+    terminal().output("lease grant 1h");
     terminal().output("auth enable --user root:pw");
     assertThatThrownBy(() -> terminal().run("top")).hasMessageContaining("requires --user");
     assertThatThrownBy(() -> terminal().run("top --user ann:pw")).hasMessage("permission denied");
     assertThatThrownBy(() -> terminal().run("top --sort size")).hasMessageContaining("must be");
+
+    terminal().output("lease grant 1h --user ann:pw");
+    terminal().output("lease grant 1h --user ann:pw");
+    assertThat(terminal().output("top --sort leases --user root:pw").replaceAll(" +", " "))
+        .as("each lease counts once")
+        .isEqualTo("USER LEASES\nann 2\n- 1\n");
+    assertThatThrownBy(() -> terminal().run("top --sort leases --user ann:pw"))
+        .hasMessage("permission denied");
 
     cluster.stop("b");
     cluster.stop("c");

@@ -88,7 +88,7 @@ public final class Console {
             call -> dependencies.catalogueRoutes().create(call.exchange()))
         .body(CatalogueRoutes.MAX_BODY_BYTES)
         .needs(Privilege.USER);
-    dependencies.cluster().watchers().addTo(routes, dependencies);
+    routes.get("watchers", Privilege.USER, dependencies.diagnostics()::watchers);
     DocumentRoutes.addTo(routes, dependencies);
     ReadableKeys.Factory keys =
         new ReadableKeys.Factory(dependencies.access(), dependencies.readers());

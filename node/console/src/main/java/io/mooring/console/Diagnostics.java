@@ -1,10 +1,12 @@
 package io.mooring.console;
 
 import io.mooring.api.error.WireError;
+import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.machine.auth.Access.Privilege;
 import io.mooring.quota.Quotas;
 import io.mooring.raft.Consensus;
 import io.mooring.read.ReaderPool;
+import io.mooring.registry.web.ApiCall;
 import io.mooring.registry.web.HttpErrors;
 import io.mooring.registry.web.HttpPipeline;
 import io.mooring.registry.web.PresentedCredentials;
@@ -12,6 +14,7 @@ import io.mooring.service.call.AccessControl;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
+import io.vertx.core.json.JsonObject;
 import io.vertx.ext.web.Router;
 import java.util.function.Supplier;
 
@@ -27,6 +30,7 @@ public final class Diagnostics {
   private final Consensus consensus;
   private final ReadableKeys.Factory keys;
   private final Quotas quotas;
+  private final CatalogueService catalogue;
   private final Supplier<SharedClusterState> cluster;
 
   /** Creates the routes; {@code cluster} is not called before the first request. */
@@ -35,10 +39,12 @@ public final class Diagnostics {
       AccessControl access,
       ReaderPool readers,
       Quotas quotas,
+      CatalogueService catalogue,
       Supplier<SharedClusterState> cluster) {
     this.consensus = consensus;
     this.keys = new ReadableKeys.Factory(access, readers);
     this.quotas = quotas;
+    this.catalogue = catalogue;
     this.cluster = cluster;
   }
 
@@ -59,7 +65,18 @@ public final class Diagnostics {
           }
         };
     addTo(api);
+    api.post("watchers", Privilege.USER, this::watchers);
+    api.post("lease-owners", Privilege.ROOT, call -> leaseOwners().largest(call, cluster.get()));
+    api.post("leases", Privilege.ROOT, call -> leaseOwners().idsOfUsers(call, cluster.get()));
     router.route(PREFIX + "*").useNormalizedPath(false).handler(api::handle);
+  }
+
+  Future<JsonObject> watchers(ApiCall call) {
+    return cluster.get().watchers().query(call, catalogue, cluster.get());
+  }
+
+  private LeaseOwners leaseOwners() {
+    return cluster.get().leaseOwners();
   }
 
   void addTo(ApiRoutes api) {

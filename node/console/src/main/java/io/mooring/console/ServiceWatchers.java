@@ -146,20 +146,15 @@ public final class ServiceWatchers {
         byName);
   }
 
-  /** Adds the route, which requires read access to the service's keys. */
-  void addTo(ApiRoutes api, Console.Dependencies dependencies) {
-    api.get(
-        "watchers",
-        Privilege.USER,
-        call ->
-            dependencies
-                .catalogue()
-                .authenticateReader(call.context())
-                .compose(reader -> queryAllMembers(call, dependencies, reader)));
+  /** Serves a request, which requires read access to the service's keys. */
+  Future<JsonObject> query(ApiCall call, CatalogueService catalogue, SharedClusterState cluster) {
+    return catalogue
+        .authenticateReader(call.context())
+        .compose(reader -> queryAllMembers(call, cluster, reader));
   }
 
   private Future<JsonObject> queryAllMembers(
-      ApiCall call, Console.Dependencies dependencies, CatalogueService.AuthorizedCaller reader) {
+      ApiCall call, SharedClusterState cluster, CatalogueService.AuthorizedCaller reader) {
     ServiceName service = call.arguments().service();
     List<String> prefixes =
         sources.stream()
@@ -179,10 +174,8 @@ public final class ServiceWatchers {
             service.name(),
             "prefixes",
             new JsonArray(prefixes));
-    int expected =
-        reader.view().members().list().size() + dependencies.cluster().servingReplicas().size();
-    return dependencies
-        .cluster()
+    int expected = reader.view().members().list().size() + cluster.servingReplicas().size();
+    return cluster
         .queryAllMembers(call.context(), reader.view().members(), TOPIC, queryArguments, TIMEOUT_NS)
         .map(responses -> {
           JsonArray rows = new JsonArray();

@@ -26,6 +26,7 @@ public final class SharedClusterState {
   private final long memberId;
   private final ServiceWatchers watchers;
   private final BusiestClients clients;
+  private final LeaseOwners leaseOwners;
   private final MemberLinks links;
   private final LeaseExpiryQuery expiries;
   private final HeldLeasesQuery heldLeases;
@@ -42,6 +43,7 @@ public final class SharedClusterState {
       MemberActivity activity,
       ServiceWatchers watchers,
       BusiestClients clients,
+      LeaseOwners leaseOwners,
       MaintenanceService maintenance,
       Consensus consensus,
       LeaseExpiry leases) {
@@ -50,12 +52,14 @@ public final class SharedClusterState {
     this.memberId = stats.member().memberId();
     this.watchers = watchers;
     this.clients = clients;
+    this.leaseOwners = leaseOwners;
     this.links = stats.links();
     this.heldLeases = new HeldLeasesQuery(peerQueries, consensus, leases);
     stats.registerQueryHandlers(peerQueries);
     activity.registerQueryHandler(peerQueries);
     watchers.addTo(peerQueries);
     clients.registerQueryHandler();
+    leaseOwners.addTo(peerQueries);
     LeaderRoutes.registerQueryHandler(peerQueries, maintenance);
   }
 
@@ -116,6 +120,10 @@ public final class SharedClusterState {
 
   BusiestClients clients() {
     return clients;
+  }
+
+  LeaseOwners leaseOwners() {
+    return leaseOwners;
   }
 
   MemberLinks links() {

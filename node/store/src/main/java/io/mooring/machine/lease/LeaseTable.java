@@ -10,7 +10,9 @@ import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.api.storage.tree.TreeEditor;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -70,6 +72,15 @@ public final class LeaseTable {
     return largest;
   }
 
+  /** Returns {@link #countOf} for each user who owns a lease. */
+  public Map<String, Long> countsByOwner() {
+    Map<String, Long> counts = new TreeMap<>();
+    for (TreeCursor<Holding> cursor = holdings.cursor(); cursor.next(); ) {
+      counts.put(cursor.value().user, cursor.value().count);
+    }
+    return counts;
+  }
+
   public boolean contains(long leaseId) {
     return get(leaseId) != null;
   }
@@ -85,6 +96,11 @@ public final class LeaseTable {
   public TreeCursor<Lease> cursor(boolean negative) {
     byte[] zero = LeaseRows.key(0);
     return negative ? leases.cursor(new byte[0], zero) : leases.cursor(zero, null);
+  }
+
+  /** Returns a cursor over the leases from an ID onward, in ascending order. */
+  public TreeCursor<Lease> cursorFrom(long leaseId) {
+    return leases.cursor(LeaseRows.key(leaseId), null);
   }
 
   /** Returns the IDs of all leases, in ascending order. */

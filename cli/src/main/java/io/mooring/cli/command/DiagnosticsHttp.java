@@ -1,11 +1,8 @@
-package io.mooring.cli.inspect;
+package io.mooring.cli.command;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.base.StartupException;
-import io.mooring.cli.command.Invocation;
-import io.mooring.cli.command.MemberHttp;
-import io.mooring.cli.command.SafeText;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.DecodeException;
 import io.vertx.core.json.JsonObject;
@@ -16,12 +13,12 @@ import java.net.HttpURLConnection;
 import java.util.function.Consumer;
 
 /** Calls the diagnostics routes of the first endpoint that responds. Blocks. */
-final class DiagnosticsHttp {
+public final class DiagnosticsHttp {
 
   private static final String UNSUPPORTED =
-      "this endpoint does not serve top, du and quota: it may be etcd, an older Mooring release,"
-          + " or a port for gRPC or metrics only; if the member has --listen-client-http-urls, use"
-          + " those URLs";
+      "this endpoint does not serve diagnostics: it may be etcd, an older Mooring release, or a"
+          + " port for gRPC or metrics only; if the member has --listen-client-http-urls, use those"
+          + " URLs";
 
   private DiagnosticsHttp() {}
 
@@ -31,7 +28,7 @@ final class DiagnosticsHttp {
    *
    * @throws StartupException if the request fails
    */
-  static JsonObject call(
+  public static JsonObject call(
       RemoteCluster cluster,
       Invocation invocation,
       String route,
@@ -47,7 +44,8 @@ final class DiagnosticsHttp {
               cluster.transport().timeout(),
               url -> invocation.printError(url + " did not respond"));
       if (response.getResponseCode() != HttpURLConnection.HTTP_OK) {
-        throw new StartupException(reason(MemberHttp.read(response), cluster));
+        MemberHttp.Response error = MemberHttp.read(response);
+        throw new StartupException(reason(error, cluster) + error.deniedNamespace(arguments));
       }
     } catch (IOException e) {
       String endpoints = String.join(", ", cluster.endpoints());
