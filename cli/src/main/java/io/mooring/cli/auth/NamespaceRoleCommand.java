@@ -2,18 +2,16 @@ package io.mooring.cli.auth;
 
 import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.catalogue.Namespace;
-import io.mooring.cli.command.Command;
-import io.mooring.cli.command.ConnectionOptions;
+import io.mooring.cli.command.AdminCommand;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.Namespaces;
 import io.mooring.cli.command.OptionValues;
-import io.mooring.client.Auth;
 import io.mooring.client.KeyRange;
 import io.mooring.client.Permission;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
@@ -23,9 +21,9 @@ import picocli.CommandLine.Parameters;
     description = {
       "Create a role for the services and configuration of one namespace.",
       "",
-      "The command is idempotent. Run it again to grant the role to more users."
+      "Prints only what it changes. Run it again to grant the role to more users."
     })
-final class NamespaceRoleCommand implements Command {
+final class NamespaceRoleCommand extends AdminCommand {
 
   private static final String CONSUL_KV = "/consul/kv/";
 
@@ -42,12 +40,10 @@ final class NamespaceRoleCommand implements Command {
       description = "Grant the role to this user (repeatable)")
   private List<String> users = new ArrayList<>();
 
-  @Mixin private ConnectionOptions options = new ConnectionOptions();
-
   @Override
-  public int run(Invocation invocation) {
+  protected int run(RemoteCluster cluster, Invocation invocation) {
     Namespace namespace = OptionValues.namespace(name);
-    String role = (readOnly ? "namespace-reader:" : "namespace:") + name;
+    String role = Namespaces.role(namespace, readOnly);
     Permission.Access access = readOnly ? Permission.Access.READ : Permission.Access.READ_WRITE;
     List<String> prefixes =
         namespace.isDefault()
@@ -58,24 +54,10 @@ final class NamespaceRoleCommand implements Command {
                 namespace.keys().clients(),
                 CONSUL_KV)
             : List.of(namespace.root() + "/");
-    try (RemoteCluster cluster = options.open(invocation)) {
-      Auth auth = cluster.client().auth();
-      if (!cluster.await(auth.roles()).contains(role)) {
-        cluster.await(auth.addRole(role));
-      }
-      for (String prefix : prefixes) {
-        cluster.await(auth.grantPermission(role, Permission.of(access, KeyRange.prefix(prefix))));
-      }
-      users.forEach(user -> cluster.await(auth.grantRole(user, role)));
-    }
-    invocation
-        .out()
-        .println(
-            "role "
-                + role
-                + " can read"
-                + (readOnly ? " " : " and write ")
-                + String.join(", ", prefixes));
+    RoleUpdate update =
+        new RoleUpdate(cluster.client().auth(), role, users, invocation, isJsonOutput());
+    update.grant(prefixes.stream().map(it -> Permission.of(access, KeyRange.prefix(it))).toList());
+    update.finish();
     return 0;
   }
 }

@@ -1,20 +1,17 @@
 package io.mooring.cli.auth;
 
-import static io.mooring.client.BlockingClient.await;
 import static io.mooring.client.Permission.Access.READ;
 import static io.mooring.client.Permission.Access.READ_WRITE;
 
 import io.mooring.api.registry.NamespaceKeys;
-import io.mooring.base.StartupException;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.cli.command.AdminCommand;
 import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
+import io.mooring.cli.command.Namespaces;
 import io.mooring.cli.command.OptionValues;
-import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
-import io.mooring.client.Auth;
 import io.mooring.client.KeyRange;
 import io.mooring.client.Permission;
 import io.mooring.member.bootstrap.RemoteCluster;
@@ -22,6 +19,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -36,6 +34,7 @@ import picocli.CommandLine.Parameters;
       "The role can register instances of NAME, discover the services that it calls, read its own"
           + " and the shared configuration, and use the locks under /locks/NAME/. Running the"
           + " command again replaces the role's permissions, and its users keep the role."
+          + " Prints only what it changes."
     })
 final class ServiceRoleCommand extends AdminCommand {
 
@@ -75,38 +74,22 @@ final class ServiceRoleCommand extends AdminCommand {
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
     Map<KeyRange, Permission> permissions = permissions();
-    String role = "service:" + (namespace.get().isDefault() ? "" : namespace.get() + "/") + name;
-    Auth auth = cluster.client().auth();
-    checkUsersExist(auth);
-    if (!await(auth.roles()).contains(role)) {
-      await(auth.addRole(role));
-    }
-    // Only the differences are written, so running instances never lose a permission that stays.
-    List<Permission> previous = await(auth.permissionsOf(role));
-    for (Permission permission : permissions.values()) {
-      if (!previous.contains(permission)) {
-        await(auth.grantPermission(role, permission));
-      }
-    }
-    for (Permission permission : previous) {
-      if (!permissions.containsKey(permission.keys())) {
-        await(auth.revokePermission(role, permission.keys()));
-      }
-    }
-    users.forEach(user -> await(auth.grantRole(user, role)));
-    RoleDescription description = RoleDescription.read(auth, role);
-    print(invocation, description.text(), description.json());
+    ServiceName service = new ServiceName(namespace.get(), name);
+    String role = Namespaces.role(service);
+    RoleUpdate update =
+        new RoleUpdate(cluster.client().auth(), role, users, invocation, isJsonOutput());
+    ServiceNameCheck.warn(cluster, service, callees(), invocation);
+    update.grant(permissions.values());
+    update.retain(permissions.keySet());
+    update.finish();
     return 0;
   }
 
-  private void checkUsersExist(Auth auth) {
-    List<String> existing = await(auth.users());
-    for (String user : users) {
-      if (!existing.contains(user)) {
-        throw new StartupException(
-            "user " + SafeText.of(user) + " does not exist; create it with: mooring user add");
-      }
-    }
+  private List<ServiceName> callees() {
+    return calls.stream()
+        .flatMap(list -> Stream.of(list.split(",", -1)))
+        .map(text -> parseCallee(text.strip()))
+        .toList();
   }
 
   /** Validates the arguments, and returns the role's permissions by key range. */
@@ -114,12 +97,9 @@ final class ServiceRoleCommand extends AdminCommand {
     checkServiceName("NAME", name);
     NamespaceKeys keys = namespace.get().keys();
     Map<KeyRange, Permission> permissions = new LinkedHashMap<>();
-    for (String list : calls) {
-      for (String text : list.split(",", -1)) {
-        ServiceName callee = parseCallee(text.strip());
-        for (String directory : instanceDirectories(callee.namespace().keys())) {
-          put(permissions, READ, NamespaceKeys.prefix(directory, callee.name()));
-        }
+    for (ServiceName callee : callees()) {
+      for (String directory : instanceDirectories(callee.namespace().keys())) {
+        put(permissions, READ, NamespaceKeys.prefix(directory, callee.name()));
       }
     }
     for (String directory : CONFIG_DIRECTORIES) {

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.Secrets;
+import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.api.os.ByteOrderMark;
 import io.mooring.base.StartupException;
 import io.mooring.cli.command.AdminCommand;
@@ -14,6 +15,10 @@ import io.mooring.cli.command.OptionValues;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
 import io.mooring.client.Auth;
+import io.mooring.client.MooringException;
+import io.mooring.client.internal.Call;
+import io.mooring.client.internal.Rpc;
+import io.mooring.client.internal.StatusException;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonObject;
 import java.io.ByteArrayOutputStream;
@@ -171,6 +176,14 @@ public final class UserCommand {
         description = "Create a user that can authenticate only with a client certificate")
     private boolean noPassword;
 
+    @Option(
+        names = "--if-not-exists",
+        order = 4,
+        description =
+            "Succeed without output if the user already exists with this password; a different"
+                + " password is an error")
+    private boolean ifNotExists;
+
     @Override
     protected int run(RemoteCluster cluster, Invocation invocation) {
       if (noPassword && password != null) {
@@ -187,15 +200,48 @@ public final class UserCommand {
             "--interactive",
             noPassword ? "--no-password is set" : "the password is on the command line");
       }
+      String secret =
+          noPassword
+              ? ""
+              : password == null ? input.read(invocation) : NewPassword.validate(password);
       Auth auth = cluster.client().auth();
-      if (noPassword) {
-        await(auth.addUserWithoutPassword(user));
-      } else if (password == null) {
-        await(auth.addUser(user, input.read(invocation)));
-      } else {
-        await(auth.addUser(user, NewPassword.validate(password)));
+      if (ifNotExists && await(auth.users()).contains(user)) {
+        verifyPassword(cluster, secret, invocation);
+        return 0;
       }
+      await(noPassword ? auth.addUserWithoutPassword(user) : auth.addUser(user, secret));
       return report(invocation, "created");
+    }
+
+    /** Logs in as the existing user, which is the only way to compare a password with its hash. */
+    private void verifyPassword(RemoteCluster cluster, String secret, Invocation invocation) {
+      AuthenticateRequest login =
+          AuthenticateRequest.newBuilder().setName(user).setPassword(secret).build();
+      String exists = "user " + SafeText.of(user) + " already exists";
+      try {
+        await(cluster.transport().call(Call.of(Rpc.AUTHENTICATE, login)));
+      } catch (MooringException e) {
+        if (StatusException.is(e, EtcdError.AUTH_NOT_ENABLED)) {
+          invocation.printError(
+              "warning: "
+                  + exists
+                  + "; its password is unchanged, and cannot be checked while authentication is"
+                  + " disabled");
+        } else if (StatusException.is(e, EtcdError.NO_PASSWORD_USER)) {
+          if (!noPassword) {
+            throw new StartupException(exists + " without a password; delete it first");
+          }
+        } else if (!StatusException.is(e, EtcdError.AUTH_FAILED)) {
+          throw e;
+        } else if (noPassword) {
+          throw new StartupException(exists + " with a password; delete it first");
+        } else {
+          throw new StartupException(
+              exists
+                  + " with a different password; to change it, run: "
+                  + Hints.command("user passwd", user));
+        }
+      }
     }
   }
 

@@ -83,7 +83,7 @@ class UserCommandsTest {
     run("user add pay:pw");
     assertThat(run("auth service pay --calls orders,test/stock --calls pay --grant pay"))
         .contains(
-            "role service:pay has:",
+            "role service:pay created",
             "readwrite on prefix /services/pay/\n",
             "readwrite on prefix /locks/pay/\n",
             "read on prefix /services/orders/\n",
@@ -94,16 +94,63 @@ class UserCommandsTest {
     run("role grant-permission service:pay read x --from-key");
 
     assertThat(run("auth service pay --calls orders"))
+        .contains("granted read on prefix /config/pay/\n", "permission on all keys from x\n")
+        .doesNotContain("orders");
+    assertThat(run("role get service:pay"))
         .contains("read on prefix /services/orders/\n", "read on prefix /config/pay/\n")
         .doesNotContain("stock", "all keys");
     assertThat(run("user get pay")).contains("service:pay");
 
-    assertThat(run("auth service pay -n test --calls orders,default/stock").lines().skip(1))
+    run("auth service pay -n test --calls orders,default/stock");
+    assertThat(run("role get service:test/pay").lines().skip(1))
         .contains("  read on prefix /namespaces/test/services/orders/")
         .filteredOn(line -> !line.contains(" /namespaces/test/"))
         .hasSize(3)
         .allMatch(line -> line.startsWith("  read on") && line.endsWith("/stock/"));
     assertThat(run("role list").lines()).containsExactly("service:pay", "service:test/pay");
+  }
+
+  @Test
+  void everyRunWarnsAboutANamespaceOrCalleeThatDoesNotExist() {
+    run("auth service ledger -n pay");
+    run("put -n pay /services/bank/1 {}");
+    for (int again = 0; again < 2; again++) {
+      Terminal script = terminal();
+      script.output("auth service api -n pay --calls api,ledger,bank,ledgr,shop/a,shop/b");
+      script.output("auth service api -n paay --calls pay/ledger");
+      script.output("quota set -n paj --keys 1");
+      script.output("quota set -n pay /jobs/ --keys 1");
+      assertThat(script.err().lines().map(line -> line.replaceFirst(" Available.*", "")))
+          .containsExactly(
+              "mooring: warning: service ledgr has no role or instance in namespace pay; did you"
+                  + " mean ledger?",
+              "mooring: warning: namespace shop does not exist; available: "
+                  + (again == 0 ? "pay" : "paay, pay"),
+              "mooring: warning: namespace paay does not exist; did you mean pay?",
+              "mooring: warning: namespace paj does not exist; did you mean pay?");
+    }
+    assertThat(run("quota set -n paj --keys 1 -w json")).contains("\"changed\":false");
+    assertThat(run("auth namespace pay -w json")).contains("\"changed\":true", "permissions");
+  }
+
+  @Test
+  void aRerunNeitherChangesNorIgnoresAPassword() {
+    run("user add root:pw --if-not-exists");
+    run("user add cert --no-password --if-not-exists");
+    Terminal unchecked = terminal();
+    assertThat(unchecked.output("user add root:other --if-not-exists")).isEmpty();
+    assertThat(unchecked.err()).contains("password is unchanged, and cannot be checked");
+    run("auth enable");
+
+    String add = "user add --if-not-exists --user root:pw ";
+    Terminal script = terminal();
+    assertThat(script.output(add + "root:pw") + script.output(add + "cert --no-password"))
+        .isEmpty();
+    assertThat(script.err()).isEmpty();
+    assertRefused(add + "root:other", "with a different password", "mooring user passwd root");
+    assertRefused(add + "root --no-password", "exists with a password");
+    assertRefused(add + "cert:pw", "exists without a password");
+    assertRefused("user add root:pw --user root:pw", "already exists");
   }
 
   @Test
@@ -115,7 +162,8 @@ class UserCommandsTest {
     assertRefused("auth service pay --calls Test/a", "namespace", "lowercase");
     assertRefused("auth service pay -n Test", "namespace", "lowercase");
     assertRefused("auth service pay --grant nobody", "user nobody does not exist");
-    assertThat(run("role list")).doesNotContain("service:");
+    assertRefused("auth namespace pay --grant nobody", "user nobody does not exist");
+    assertThat(run("role list")).isEmpty();
   }
 
   @Test
