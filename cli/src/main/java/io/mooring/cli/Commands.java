@@ -7,6 +7,7 @@ import io.mooring.cli.admin.CompactCommand;
 import io.mooring.cli.admin.DefragCommand;
 import io.mooring.cli.admin.InitCommand;
 import io.mooring.cli.admin.MemberCommand;
+import io.mooring.cli.admin.NamespaceCommand;
 import io.mooring.cli.admin.RecoverCommand;
 import io.mooring.cli.admin.VerifyCommand;
 import io.mooring.cli.auth.AuthCommand;
@@ -96,7 +97,10 @@ public final class Commands {
                   ElectCommand.class)),
           new Group(
               "Service registry",
-              new Line("List services and their instances", ServicesCommand.class),
+              new Line(
+                  "List services and instances; delete a namespace",
+                  ServicesCommand.class,
+                  NamespaceCommand.class),
               new Line(
                   "Add or remove an instance with health checks",
                   RegisterCommand.class,

@@ -1,5 +1,6 @@
 package io.mooring.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -19,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 class NamespacesPageTest {
 
   private static final Pattern EXAMPLE =
-      Pattern.compile("(?m)^ {4}(?:\\$ )?mooring (.+)\n((?: {4}(?!mooring ).+\n)*)");
+      Pattern.compile("(?m)^ {4}(?:\\$ )?mooring (.+?)(?: < \\S+)?\n((?: {4}(?!mooring ).+\n)*)");
 
   @Test
   void theCommandsSetUpATeam(@TempDir Path data) {
@@ -29,17 +30,20 @@ class NamespacesPageTest {
       root.output("user grant-role root root");
       root.output("auth enable");
       root.output("put -n shop /config/pay/application.yml", "x".repeat(1_000));
+      root.output("put -n shop /services/orders/1 {} --ttl 1h");
       String page = Sources.read(Sources.root().resolve("docs/guides/namespaces.md"));
       List<MatchResult> examples = EXAMPLE.matcher(page).results().toList();
-      assertThat(examples).hasSizeGreaterThan(8);
+      assertThat(examples).hasSizeGreaterThan(7);
       for (MatchResult example : examples) {
         String command = example.group(1);
-        if (command.startsWith("del ")) {
+        if (command.startsWith("namespace delete")) {
           checkTeam(member);
         }
-        assertThat(shape(root.typing("pw", "pw").output(command)))
-            .as(command)
-            .contains(shape(example.group(2)));
+        root.typing("pw", "pw").input("shop\n".getBytes(UTF_8));
+        assertThat(shape(root.output(command))).as(command).contains(shape(example.group(2)));
+        if (example.group(2).isEmpty()) {
+          assertThat(root.typing("pw", "pw").output(command)).as("rerun of " + command).isEmpty();
+        }
       }
       assertThat(root.output("quota")).doesNotContain("shop");
     }

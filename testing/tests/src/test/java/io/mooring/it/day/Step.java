@@ -290,6 +290,27 @@ enum Step {
     }
   },
 
+  /** One command removes a team's keys, leases, quota, role and user. */
+  OFFBOARD_A_TEAM {
+    @Override
+    void run(Day day) {
+      Stream.of(
+              "user add gone --no-password",
+              "auth namespace gone --grant gone",
+              "quota set -n gone --keys 9")
+          .forEach(command -> day.mooring(day.endpoints(), command));
+      long lease = grant(day, REMOTE, ALL_DAY);
+      day.store(REMOTE).execute(Put.of("/namespaces/gone/job", "").withLease(lease));
+      assertThat(
+              new Terminal()
+                  .output("namespace delete gone --confirm gone", day.options(day.endpoints())))
+          .contains("keys: 1", "leases: 1", "quotas: namespace gone", "users: gone");
+      assertThat(BlockingClient.await(day.client(FOLLOWER).leases().get(lease))).isEmpty();
+      assertThat(new Terminal().run("namespace delete gone", day.options(day.endpoints())))
+          .isEqualTo(3);
+    }
+  },
+
   /** A Eureka service and its canary share a VIP, under which callers find both. */
   SHARE_A_VIP {
     @Override
