@@ -154,7 +154,7 @@ paths:
       operationId: listPrometheusTargets
       summary: List instances as Prometheus targets
       parameters:
-        - {$ref: "#/components/parameters/namespace"}
+        - {name: namespace, in: query, description: "The namespace, or * for all.", schema: {type: string, default: default}}
         - {$ref: "#/components/parameters/service"}
         - {$ref: "#/components/parameters/status"}
         - {$ref: "#/components/parameters/meta"}

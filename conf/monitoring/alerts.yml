@@ -179,7 +179,7 @@ groups:
           description: 'Enable auto-compaction-by-space, or set a shorter auto-compaction-retention. With neither, every version of every key is kept.'
       - alert: MooringTeamQuotaNearlyUsed
         expr: |
-          max by (job, quota, resource) (100 * mooring_quota_usage{job=~".*(mooring|etcd).*"} / mooring_quota_limit) >= 80
+          max by (job, registry_namespace, quota, resource) (100 * mooring_quota_usage{job=~".*(mooring|etcd).*"} / mooring_quota_limit) >= 80
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -243,14 +243,14 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }}: {{ $value }} services in namespace {{ $labels.registry_namespace }} have no healthy instances ({{ $labels.problem }})'
-          description: 'The console and /catalogue/v1/problems list the affected services and the reason for each.'
+          description: 'The console and /catalogue/v1/problems?namespace={{ $labels.registry_namespace }} list the affected services and the reason for each.'
       - alert: MooringServiceDegraded
         expr: max by (job, registry_namespace) (mooring_catalogue_problems{job=~".*(mooring|etcd).*", problem="degraded"}) > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.job }}: {{ $value }} services in namespace {{ $labels.registry_namespace }} have instances that are down'
-          description: 'The console and /catalogue/v1/problems list the affected services and the reason for each.'
+          description: 'The console and /catalogue/v1/problems?namespace={{ $labels.registry_namespace }} list the affected services and the reason for each.'
       - alert: MooringProbesSkipped
         expr: rate(mooring_health_probes_total{job=~".*(mooring|etcd).*", result="skipped"}[5m]) > 0
         for: 10m

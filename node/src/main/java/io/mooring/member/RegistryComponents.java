@@ -111,8 +111,7 @@ final class RegistryComponents {
                 RegistrySettings.of(opened.config),
                 guardParts(readers),
                 opened.warnings));
-    CatalogueMetrics.register(
-        opened.metrics, catalogue, openStreams::get, () -> core.apply().view().auth().enabled());
+    CatalogueMetrics.register(opened.metrics, catalogue, openStreams::get);
     CatalogueMetrics.registerMemory(opened.metrics, httpMemory);
     CatalogueMetrics.registerChecks(opened.metrics, meter);
     HttpMetrics.register(opened.metrics, traffic);

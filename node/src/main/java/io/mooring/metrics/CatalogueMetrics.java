@@ -1,5 +1,6 @@
 package io.mooring.metrics;
 
+import io.mooring.base.Limits;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.InstanceFilter;
 import io.mooring.catalogue.Namespace;
@@ -10,16 +11,21 @@ import io.mooring.registry.web.HttpMemory;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.function.BooleanSupplier;
+import java.util.Set;
 import java.util.function.IntSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Service catalog metrics. No series is labeled by service, to keep the cardinality low. */
 public final class CatalogueMetrics {
 
   private static final String PREFIX = "mooring_catalogue_";
 
-  /** The label for all non-default namespaces while authentication is enabled. Not a valid name. */
-  private static final String OTHER_NAMESPACES = "*";
+  /** Not {@code namespace}, which Prometheus adds to every target on Kubernetes. */
+  static final String NAMESPACE_LABEL = "registry_namespace";
+
+  /** The label value for a series that covers several namespaces. Not a valid name. */
+  static final String SEVERAL_NAMESPACES = "*";
 
   private CatalogueMetrics() {}
 
@@ -27,14 +33,8 @@ public final class CatalogueMetrics {
    * Registers the metrics.
    *
    * @param streams the number of open change streams
-   * @param authEnabled whether authentication is enabled. Namespace names then require credentials,
-   *     which a scrape doesn't have
    */
-  public static void register(
-      MetricsRegistrar metrics,
-      Catalogue catalogue,
-      IntSupplier streams,
-      BooleanSupplier authEnabled) {
+  public static void register(MetricsRegistrar metrics, Catalogue catalogue, IntSupplier streams) {
     metrics.gauge(
         PREFIX + "services",
         "Number of services in the catalog.",
@@ -77,24 +77,36 @@ public final class CatalogueMetrics {
         PREFIX + "problems",
         "Number of services that are unavailable or degraded, or that vanished in the last 15"
             + " minutes.",
-        new String[] {"registry_namespace", "problem"},
-        series -> addProblemSeries(catalogue, authEnabled.getAsBoolean(), series));
+        new String[] {NAMESPACE_LABEL, "problem"},
+        series ->
+            countProblems(
+                    ServiceProblem.allOf(catalogue.view(), InstanceFilter.ALL, catalogue.unixMs()))
+                .forEach((labels, count) -> series.add(count, labels.toArray(String[]::new))));
   }
 
-  /** Only the default namespace has zero-valued series, because other namespaces come and go. */
-  private static void addProblemSeries(
-      Catalogue catalogue, boolean hideNames, MetricsRegistrar.Series series) {
+  /**
+   * Counts problems by namespace and kind. Only the default namespace has zero-valued series,
+   * because other namespaces come and go. Beyond the limit, names are chosen alphabetically, so
+   * that all members and scrapes agree.
+   */
+  static Map<List<String>, Integer> countProblems(List<ServiceProblem> problems) {
+    Set<String> named =
+        Stream.concat(
+                Stream.of(Namespace.DEFAULT.name()),
+                problems.stream().map(it -> it.service().namespace().name()).sorted())
+            .distinct()
+            .limit(Limits.METRIC_NAMESPACES)
+            .collect(Collectors.toSet());
     Map<List<String>, Integer> counts = new HashMap<>();
     for (ServiceProblem.Kind kind : ServiceProblem.Kind.values()) {
       counts.put(List.of(Namespace.DEFAULT.name(), kind.text()), 0);
     }
-    for (ServiceProblem problem :
-        ServiceProblem.allOf(catalogue.view(), InstanceFilter.ALL, catalogue.unixMs())) {
-      Namespace namespace = problem.service().namespace();
-      String label = hideNames && !namespace.isDefault() ? OTHER_NAMESPACES : namespace.name();
+    for (ServiceProblem problem : problems) {
+      String name = problem.service().namespace().name();
+      String label = named.contains(name) ? name : SEVERAL_NAMESPACES;
       counts.merge(List.of(label, problem.kind().text()), 1, Integer::sum);
     }
-    counts.forEach((labels, count) -> series.add(count, labels.toArray(String[]::new)));
+    return counts;
   }
 
   /** Registers the metrics for the memory that the HTTP APIs share. */

@@ -1,7 +1,12 @@
 package io.mooring.metrics;
 
+import static io.mooring.metrics.CatalogueMetrics.NAMESPACE_LABEL;
+import static io.mooring.metrics.CatalogueMetrics.SEVERAL_NAMESPACES;
+
+import io.mooring.catalogue.Namespace;
 import io.mooring.quota.QuotaAccount;
 import io.mooring.quota.QuotaAccount.Resource;
+import io.mooring.quota.QuotaScope;
 import io.mooring.quota.Quotas;
 import java.util.Locale;
 import java.util.function.ToLongBiFunction;
@@ -28,12 +33,19 @@ public final class QuotaMetrics {
     metrics.counters(
         "mooring_quota_rejections_total",
         "Total number of writes rejected by a namespace or prefix quota.",
-        new String[] {"quota"},
+        new String[] {"quota", NAMESPACE_LABEL},
         series -> {
           for (QuotaAccount account : quotas.table().reported()) {
-            series.add(account.rejections(), account.scope().toString());
+            series.add(account.rejections(), account.scope().toString(), namespaceOf(account));
           }
         });
+  }
+
+  private static String namespaceOf(QuotaAccount account) {
+    QuotaScope namespace = account.scope().namespace();
+    return namespace != null && Namespace.isValidName(namespace.name())
+        ? namespace.name()
+        : SEVERAL_NAMESPACES;
   }
 
   private static void perLimit(
@@ -45,7 +57,7 @@ public final class QuotaMetrics {
     metrics.gauges(
         name,
         help,
-        new String[] {"quota", "resource"},
+        new String[] {"quota", NAMESPACE_LABEL, "resource"},
         series -> {
           for (QuotaAccount account : quotas.table().reported()) {
             for (Resource resource : Resource.values()) {
@@ -53,6 +65,7 @@ public final class QuotaMetrics {
                 series.add(
                     value.applyAsLong(account, resource),
                     account.scope().toString(),
+                    namespaceOf(account),
                     resource.name().toLowerCase(Locale.ROOT));
               }
             }

@@ -150,9 +150,15 @@ class QuotaCommandTest {
     assertThat(store.get("/namespaces/other/b")).isEmpty();
     assertThat(MetricsPage.get(node.clientPort(), "/metrics"))
         .contains("etcd_server_proposals_failed_total 0.0")
-        .contains("mooring_quota_usage{quota=\"namespace pay\",resource=\"keys\"} 3.0")
-        .contains("mooring_quota_limit{quota=\"namespace pay\",resource=\"bytes\"} 1024.0")
-        .contains("mooring_quota_rejections_total{quota=\"namespace pay\"} 4.0");
+        .contains(
+            "mooring_quota_usage{quota=\"namespace pay\","
+                + "registry_namespace=\"pay\",resource=\"keys\"} 3.0")
+        .contains(
+            "mooring_quota_limit{quota=\"namespace pay\","
+                + "registry_namespace=\"pay\",resource=\"bytes\"} 1024.0")
+        .contains(
+            "mooring_quota_rejections_total{quota=\"namespace pay\","
+                + "registry_namespace=\"pay\"} 4.0");
 
     terminal.output("quota set -n pay --bytes 1 --keys none");
     store.put(PAY + "a", "y".repeat(500));
@@ -332,7 +338,9 @@ class QuotaCommandTest {
     for (String command : List.of("quota set -n first --keys 1000", "quota delete -n first")) {
       terminal.output(command);
       assertThat(MetricsPage.get(node.clientPort(), "/metrics"))
-          .contains("mooring_quota_rejections_total{quota=\"namespace first\"} 1.0");
+          .contains(
+              "mooring_quota_rejections_total{quota=\"namespace first\","
+                  + "registry_namespace=\"first\"} 1.0");
     }
     store.put("/namespaces/small/config", "1");
     assertThat(terminal.output("alarm list")).isEmpty();

@@ -238,6 +238,9 @@ public final class Limits {
    */
   public static final int CATALOGUE_VANISHED_SERVICES = 1_000;
 
+  /** Maximum namespaces that the service problem metric names. */
+  public static final int METRIC_NAMESPACES = 1_000;
+
   /** Maximum health checks per instance. A registration with more is rejected. */
   public static final int INSTANCE_CHECKS = 16;
 

@@ -26,6 +26,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -55,6 +56,8 @@ final class ReadableKeys {
     private <T> Future<T> read(
         CallContext context, View authView, Caller caller, Function<ReadableKeys, T> work) {
       List<KeyRange> ranges = Authorizer.readable(authView.auth(), caller);
+      Consumer<Access> logDenial =
+          denied -> context.loop().execute(() -> access.logDenial(context, caller.user(), denied));
       return access
           .authorizeLocal(context, () -> Access.reading(ranges))
           .compose(view ->
@@ -66,7 +69,8 @@ final class ReadableKeys {
                     }
                     try (Snapshot snapshot = view.engine().snapshot()) {
                       return work.apply(
-                          new ReadableKeys(context.loop(), view, caller, ranges, snapshot));
+                          new ReadableKeys(
+                              context.loop(), view, caller, ranges, snapshot, logDenial));
                     }
                   },
                   EtcdError.TOO_MANY_REQUESTS));
@@ -79,16 +83,23 @@ final class ReadableKeys {
   private final List<KeyRange> ranges;
   private final KeyRangeSet readableSet;
   private final Snapshot snapshot;
+  private final Consumer<Access> logDenial;
   private final long startNs;
 
   private ReadableKeys(
-      Loop clock, View view, Caller caller, List<KeyRange> ranges, Snapshot snapshot) {
+      Loop clock,
+      View view,
+      Caller caller,
+      List<KeyRange> ranges,
+      Snapshot snapshot,
+      Consumer<Access> logDenial) {
     this.clock = clock;
     this.view = view;
     this.caller = caller;
     this.ranges = ranges;
     this.readableSet = KeyRangeSet.of(ranges);
     this.snapshot = snapshot;
+    this.logDenial = logDenial;
     this.startNs = clock.nowNs();
   }
 
@@ -186,6 +197,7 @@ final class ReadableKeys {
   /** Returns the version of a key at a revision, or throws if the user may not read the key. */
   @Nullable Version get(byte[] key, long revision, boolean withPayload) {
     if (!contains(ByteBuffer.wrap(key))) {
+      logDenial.accept(Access.reading(new KeyRange(key, null, true)));
       throw EtcdError.PERMISSION_DENIED.exception();
     }
     return snapshot.get(key, revision, withPayload);

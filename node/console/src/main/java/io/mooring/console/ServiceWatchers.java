@@ -150,11 +150,14 @@ public final class ServiceWatchers {
   Future<JsonObject> query(ApiCall call, CatalogueService catalogue, SharedClusterState cluster) {
     return catalogue
         .authenticateReader(call.context())
-        .compose(reader -> queryAllMembers(call, cluster, reader));
+        .compose(reader -> queryAllMembers(call, catalogue, cluster, reader));
   }
 
   private Future<JsonObject> queryAllMembers(
-      ApiCall call, SharedClusterState cluster, CatalogueService.AuthorizedCaller reader) {
+      ApiCall call,
+      CatalogueService catalogue,
+      SharedClusterState cluster,
+      CatalogueService.AuthorizedCaller reader) {
     ServiceName service = call.arguments().service();
     List<String> prefixes =
         sources.stream()
@@ -164,6 +167,8 @@ public final class ServiceWatchers {
             .filter(text -> reader.mayRead(prefixRange(text)))
             .toList();
     if (prefixes.isEmpty()) {
+      catalogue.logDeniedRead(
+          call.context(), reader, prefixRange(service.prefixIn(Source.SERVING)));
       throw EtcdError.PERMISSION_DENIED.exception();
     }
     JsonObject queryArguments =

@@ -63,7 +63,7 @@ public final class InstanceAccess {
     InstanceName respelled = resolveSpelling(catalogue.view(), name);
     return respelled.equals(name)
         ? Future.succeededFuture(name)
-        : requireWrite(requester, respelled).map(respelled).otherwise(name);
+        : requireWrite(requester.tentative(), respelled).map(respelled).otherwise(name);
   }
 
   private InstanceName resolveSpelling(CatalogueView view, InstanceName name) {

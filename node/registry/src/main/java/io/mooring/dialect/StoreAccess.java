@@ -1,6 +1,8 @@
 package io.mooring.dialect;
 
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.EtcdException;
+import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
 import io.mooring.catalogue.store.KeyWatch;
 import io.mooring.catalogue.store.Keys;
@@ -13,7 +15,9 @@ import io.mooring.raft.Consensus;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.service.LeaseService;
 import io.mooring.service.call.AccessControl;
+import io.mooring.service.call.CallContext;
 import io.mooring.service.call.CredentialCache;
+import io.mooring.service.call.KeyText;
 import io.mooring.service.local.LocalClient;
 import io.vertx.core.Future;
 import java.util.function.Supplier;
@@ -67,6 +71,16 @@ public final class StoreAccess {
     return access.authorizeLocal(requester.context(), () -> Access.reading(keys.range()));
   }
 
+  /** Returns whether the requester may read the keys. Fails if it cannot be authenticated. */
+  public Future<Boolean> mayRead(Requester requester, Keys keys) {
+    return requireRead(requester.tentative(), keys)
+        .map(true)
+        .recover(cause ->
+            EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
+                ? Future.succeededFuture(false)
+                : Future.failedFuture(cause));
+  }
+
   /**
    * Fails unless the requester may write the keys. With authentication enabled, this needs a
    * leader.
@@ -94,7 +108,22 @@ public final class StoreAccess {
         .compose(allowed ->
             allowed
                 ? Future.succeededFuture()
-                : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception()));
+                : deny(
+                    requester,
+                    "write any key in " + KeyText.describe(keys.range()),
+                    EtcdError.PERMISSION_DENIED));
+  }
+
+  /**
+   * Logs a request that an API's own rule denies, and fails with the error.
+   *
+   * @param action see {@link AccessControl#logDenial(CallContext, String, String)}
+   */
+  public <T> Future<T> deny(Requester requester, String action, WireError error) {
+    return access
+        .authenticate(requester.context())
+        .onSuccess(caller -> access.logDenial(requester.context(), caller.user(), action))
+        .transform(logged -> Future.failedFuture(error.exception()));
   }
 
   /**
@@ -103,7 +132,10 @@ public final class StoreAccess {
    */
   public Future<Boolean> isRoot(Requester requester) {
     return access
-        .authorize(requester.context(), consensus.view(), () -> Access.need(Access.Privilege.ROOT))
+        .authorize(
+            requester.context().tentative(),
+            consensus.view(),
+            () -> Access.need(Access.Privilege.ROOT))
         .map(true)
         .otherwise(false);
   }

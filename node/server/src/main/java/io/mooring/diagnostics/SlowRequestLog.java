@@ -1,7 +1,8 @@
 package io.mooring.diagnostics;
 
+import static io.mooring.service.call.KeyText.quote;
+
 import com.google.protobuf.ByteString;
-import com.google.protobuf.TextFormat;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.TxnRequest;
@@ -29,9 +30,6 @@ import org.slf4j.LoggerFactory;
 public final class SlowRequestLog {
 
   private static final Logger LOG = LoggerFactory.getLogger(SlowRequestLog.class);
-
-  /** Longer keys are truncated in the log. */
-  private static final int MAX_KEY_BYTES = 128;
 
   static final int MAX_REPORTS_PER_SECOND = 200;
 
@@ -201,12 +199,6 @@ public final class SlowRequestLog {
     return rangeEnd.isEmpty()
         ? "key " + quote(key)
         : "keys from " + quote(key) + " to " + quote(rangeEnd);
-  }
-
-  private static String quote(ByteString key) {
-    return key.size() <= MAX_KEY_BYTES
-        ? '"' + TextFormat.escapeBytes(key) + '"'
-        : '"' + TextFormat.escapeBytes(key.substring(0, MAX_KEY_BYTES)) + "\"...";
   }
 
   private static long ms(long ns) {

@@ -1,5 +1,6 @@
 package io.mooring.service;
 
+import com.google.protobuf.ByteString;
 import io.mooring.admission.Admission;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.CompactionRequest;
@@ -11,6 +12,7 @@ import io.mooring.api.etcdserverpb.RequestOp;
 import io.mooring.api.etcdserverpb.TxnRequest;
 import io.mooring.api.internalpb.Command;
 import io.mooring.base.Budget.Priority;
+import io.mooring.base.Check;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
@@ -209,9 +211,21 @@ public final class KvService {
     }
     stats.ranges.increment();
     long startNs = context.loop().nowNs();
-    return authorizedView(context, request.getSerializable(), () -> Access.of(request))
+    ServiceLookup lookup =
+        access.isAuthEnabled() ? ServiceLookup.of(request.getKey(), request.getRangeEnd()) : null;
+    return authorizedView(
+            context,
+            request.getSerializable(),
+            () -> lookup == null ? Access.of(request) : Access.reading(lookup.directory()))
         .compose(
-            view -> range(context, request, view, startNs),
+            view ->
+                lookup == null
+                    ? range(context, request, view, startNs)
+                    : access
+                        .authenticate(context)
+                        .map(caller ->
+                            withRange(request, lookup.rangeFor(view.auth(), caller.user())))
+                        .compose(permitted -> range(context, permitted, view, startNs)),
             cause -> {
               stats.rangeRequests.record(false, context.loop().nowNs() - startNs);
               return Future.failedFuture(cause);
@@ -239,6 +253,13 @@ public final class KvService {
               .recordRange(
                   context.clientIdentity(), request, nowNs - startNs, nowNs - readStartNs, reply);
         });
+  }
+
+  private static RangeRequest withRange(RangeRequest request, KeyRange keys) {
+    return request.toBuilder()
+        .setKey(ByteString.copyFrom(keys.from()))
+        .setRangeEnd(ByteString.copyFrom(Check.present(keys.to(), "the range is unbounded")))
+        .build();
   }
 
   /** Serves KV.RangeStream. */

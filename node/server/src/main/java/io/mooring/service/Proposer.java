@@ -13,6 +13,7 @@ import io.mooring.base.Check;
 import io.mooring.base.MemoryAccount;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.machine.Outcome;
+import io.mooring.machine.auth.Access;
 import io.mooring.machine.auth.Caller;
 import io.mooring.raft.ClientWrite;
 import io.mooring.read.HeaderWriter;
@@ -173,7 +174,11 @@ public final class Proposer {
       long tookNs = call.loop().nowNs() - startNs;
       stats.writes(command.getBodyCase()).record(success, tookNs);
       stats.slowRequestLog().recordWrite(call.clientIdentity(), command, tookNs, this, result);
-      return outcomeOf(call, result);
+      Future<Outcome> outcome = outcomeOf(call, result);
+      if (!success && EtcdException.is(outcome.cause(), EtcdError.PERMISSION_DENIED)) {
+        access.logDenial(call, command.getUser(), Access.of(command));
+      }
+      return outcome;
     }
   }
 

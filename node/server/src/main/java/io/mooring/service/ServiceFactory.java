@@ -25,6 +25,7 @@ import io.mooring.read.RangeReader;
 import io.mooring.read.ReaderPool;
 import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CredentialCache;
+import io.mooring.service.call.DenialLog;
 import io.mooring.service.call.RenewalCache;
 import io.mooring.service.leader.LeaderClient;
 import io.mooring.service.leader.LeaderRouter;
@@ -144,6 +145,7 @@ public final class ServiceFactory {
   private final HeaderWriter headers;
   private final LeaderRouter leaderRouter;
   private final RenewalCache renewals = new RenewalCache();
+  private final DenialLog denials = new DenialLog();
 
   public ServiceFactory(
       Settings settings,
@@ -200,7 +202,8 @@ public final class ServiceFactory {
     long seed = settings.seeds().getAsLong();
     LeaseReader leases = new LeaseReader(loop, store.readers());
     AccessControl access =
-        new AccessControl(consensus, settings.member().memberId(), tokens, leases, renewals);
+        new AccessControl(
+            consensus, settings.member().memberId(), tokens, leases, renewals, denials);
     Admission admission = new Admission(cluster.admission(), ~seed);
     Auditor auditor = auditLog == null ? null : new Auditor(auditLog, access, consensus::view);
     Proposer proposer =

@@ -190,21 +190,14 @@ public final class WatchService {
     private void create(WatchCreateRequest request) {
       ByteString key = request.getKey().isEmpty() ? LOWEST_KEY : request.getKey();
       KeyRange range = KeyRange.of(key, request.getRangeEnd());
-      WatchSpec spec =
-          new WatchSpec(
-              request.getWatchId(),
-              range,
-              request.getStartRevision(),
-              request.getFiltersValueList().contains(WatchCreateRequest.FilterType.NOPUT_VALUE),
-              request.getFiltersValueList().contains(WatchCreateRequest.FilterType.NODELETE_VALUE),
-              request.getPrevKv(),
-              request.getProgressNotify(),
-              request.getFragment());
       if (!access.isAuthEnabled()) {
-        createOrReject(spec);
+        createOrReject(specOf(request, range));
         return;
       }
-      Future<Caller> allowed = access.authenticateAndAuthorize(context, Access.reading(range));
+      ServiceLookup lookup = ServiceLookup.of(key, request.getRangeEnd());
+      Future<Caller> allowed =
+          access.authenticateAndAuthorize(
+              context, Access.reading(lookup == null ? range : lookup.directory()));
       boolean authorizationPending = !allowed.isComplete();
       if (authorizationPending) {
         // The token or the permission may be newer than this member's state. Pause, so that
@@ -217,7 +210,8 @@ public final class WatchService {
         }
         if (done.succeeded()) {
           user = done.result().user();
-          createOrReject(spec);
+          KeyRange keys = lookup == null ? range : lookup.rangeFor(consensus.view().auth(), user);
+          createOrReject(specOf(request, keys));
         } else {
           rejectOrRetry(done.cause());
         }
@@ -225,6 +219,18 @@ public final class WatchService {
           replies.resumeRequests();
         }
       });
+    }
+
+    private static WatchSpec specOf(WatchCreateRequest request, KeyRange range) {
+      return new WatchSpec(
+          request.getWatchId(),
+          range,
+          request.getStartRevision(),
+          request.getFiltersValueList().contains(WatchCreateRequest.FilterType.NOPUT_VALUE),
+          request.getFiltersValueList().contains(WatchCreateRequest.FilterType.NODELETE_VALUE),
+          request.getPrevKv(),
+          request.getProgressNotify(),
+          request.getFragment());
     }
 
     /**
@@ -294,6 +300,9 @@ public final class WatchService {
       Caller caller = new Caller(user, auth.revision());
       session.cancelIf(range -> {
         WireError rejection = Authorizer.check(auth, caller, Access.reading(range));
+        if (rejection == EtcdError.PERMISSION_DENIED) {
+          access.logDenial(context, user, Access.reading(range));
+        }
         return rejection == null ? null : rejectionText(rejection.exception());
       });
     }

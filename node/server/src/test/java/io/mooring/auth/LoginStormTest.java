@@ -25,6 +25,7 @@ import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.CredentialCache;
 import io.mooring.service.call.Credentials;
+import io.mooring.service.call.DenialLog;
 import io.mooring.service.call.RenewalCache;
 import io.vertx.core.Future;
 import io.vertx.core.Vertx;
@@ -112,7 +113,8 @@ class LoginStormTest {
             1,
             tokens,
             new LeaseReader(loop, task -> false),
-            new RenewalCache());
+            new RenewalCache(),
+            new DenialLog());
     Proposer proposer =
         new Proposer(
             access,

@@ -33,6 +33,7 @@ import io.mooring.service.call.AccessControl;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.CallOrigin;
 import io.mooring.service.call.Credentials;
+import io.mooring.service.call.DenialLog;
 import io.mooring.service.call.OpenAccess;
 import io.mooring.service.call.RenewalCache;
 import io.mooring.service.call.ReplyStream;
@@ -528,7 +529,12 @@ class WatchServiceTest {
         };
     AccessControl access =
         new AccessControl(
-            consensus, 1, tokens, new LeaseReader(world.client, task -> false), new RenewalCache());
+            consensus,
+            1,
+            tokens,
+            new LeaseReader(world.client, task -> false),
+            new RenewalCache(),
+            new DenialLog());
     return new WatchService(consensus, access, world.hub, WatchService.Bounds.of(CHECK_NS), memory);
   }
 

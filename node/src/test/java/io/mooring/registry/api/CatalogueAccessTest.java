@@ -69,6 +69,15 @@ class CatalogueAccessTest {
           new Row(Route.NAMESPACES, "", "", ANY_USER),
           new Row(Route.PROBLEMS, "", "", ANY_USER),
           new Row(Route.PROMETHEUS, "", "", ANY_USER),
+          new Row(Route.PROMETHEUS, "?namespace=*", "", ANY_USER),
+          new Row(Route.SERVICES, "?namespace=test", "", ANN),
+          new Row(Route.INSTANCES, "?namespace=test", "", ANN),
+          new Row(Route.CHANGES, "?namespace=test", "", ANN),
+          new Row(Route.WATCH, "?namespace=test", "", ANN),
+          new Row(Route.CONTROLS, "?namespace=test", "", ANN),
+          new Row(Route.SKIPPED, "?namespace=test", "", ANN),
+          new Row(Route.PROBLEMS, "?namespace=test", "", ANN),
+          new Row(Route.PROMETHEUS, "?namespace=test", "", ANN),
           new Row(Route.WEIGHT, "", "{'service':'pay','id':'p','weight':3}", ANN),
           new Row(
               Route.REGISTER,
@@ -149,14 +158,38 @@ class CatalogueAccessTest {
 
   @Test
   @Covers("G9")
-  void theMetricsNeedNoLoginAndSoNameNoNamespace() {
-    String name = "{'namespace':'takeover'," + DB;
+  void theMetricsNameANamespaceButNoneOfItsServices() {
+    String name = "{'namespace':'takeover','service':'merger','id':'d'";
     root.call("POST register", name + ",'endpoints':['tcp://h:1']}");
-    root.delete("/namespaces/takeover/services/db/d");
-    assertThat(root.each("problems?namespace=takeover", "name")).containsExactly("db");
+    root.delete("/namespaces/takeover/services/merger/d");
+    assertThat(root.each("problems?namespace=takeover", "name")).containsExactly("merger");
     assertThat(MetricsPage.get(node.clientPort(), "/metrics"))
-        .contains("mooring_catalogue_problems{problem=\"vanished\",registry_namespace=\"*\"}")
-        .doesNotContain("takeover");
+        .contains("_problems{problem=\"vanished\",registry_namespace=\"takeover\"} 1")
+        .doesNotContain("merger");
+  }
+
+  @Test
+  void onePrometheusUrlCoversEveryNamespaceThatItsUserMayRead() {
+    for (String namespace : List.of("test", "other")) {
+      root.put("/namespaces/" + namespace + "/services/web/w", "{'Addr':'" + namespace + ":1'}", 0);
+    }
+    String request = "GET /catalogue/v1/prometheus?namespace=*";
+    assertThat(as("ann").http().send(request, "").body())
+        .contains("test:1", "\"pay\"")
+        .doesNotContain("other", "secret");
+    assertThat(root.http().send(request + "&service=web", "").body())
+        .contains("test:1", "other:1")
+        .doesNotContain("\"pay\"");
+  }
+
+  @Test
+  void aForbiddenNamespaceIsNamedWhetherOrNotItExists() {
+    CatalogueClient rita = as("rita");
+    for (String namespace : List.of("test", "tset")) {
+      assertThat(rita.outcome("GET services?namespace=" + namespace, ""))
+          .startsWith("403")
+          .contains("may not read namespace " + namespace);
+    }
   }
 
   @Test

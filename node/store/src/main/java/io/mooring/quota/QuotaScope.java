@@ -144,6 +144,11 @@ public record QuotaScope(boolean isNamespace, String name) {
     return end > start && end - start <= MAX_NAME_BYTES;
   }
 
+  /** Returns the namespace that contains this scope's keys, or null if they span several. */
+  public @Nullable QuotaScope namespace() {
+    return isNamespace ? this : namespaceContaining(ranges().getFirst());
+  }
+
   /** Returns the key that stores this scope's quota. */
   public String key() {
     return (isNamespace ? NAMESPACE_QUOTAS : PREFIX_QUOTAS) + name;

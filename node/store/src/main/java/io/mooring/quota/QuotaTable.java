@@ -132,10 +132,7 @@ public final class QuotaTable {
 
   /** Returns the namespace of each quota that lies within one. */
   Stream<QuotaScope> namespacesWithQuotas() {
-    return quotas.keySet().stream()
-        .map(scope ->
-            scope.isNamespace() ? scope : QuotaScope.namespaceContaining(scope.ranges().getFirst()))
-        .filter(Objects::nonNull);
+    return quotas.keySet().stream().map(QuotaScope::namespace).filter(Objects::nonNull);
   }
 
   boolean hasSizeLimit() {

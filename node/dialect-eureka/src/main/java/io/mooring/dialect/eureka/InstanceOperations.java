@@ -200,8 +200,10 @@ final class InstanceOperations {
         .compose(reading ->
             loop.offLoop(
                 () -> vips.takesAnothersVip(reading, name.service(), sent.fields(), sender)))
-        .compose(
-            taken -> taken ? Future.failedFuture(VIP_TAKEN.exception()) : Future.succeededFuture());
+        .compose(taken ->
+            taken
+                ? registry.store().deny(requester, "use another service's VIP", VIP_TAKEN)
+                : Future.succeededFuture());
   }
 
   /**

@@ -1,8 +1,11 @@
 package io.mooring.catalogue.control;
 
+import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
+import io.mooring.api.error.TransportError;
 import io.mooring.base.MemberInfo;
 import io.mooring.catalogue.InstanceFilter;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.store.Keys;
 import io.mooring.lease.Renewals;
 import io.mooring.machine.View;
@@ -126,6 +129,31 @@ public final class CatalogueService {
           }
           return new AuthorizedCaller(caller, view);
         });
+  }
+
+  /**
+   * Like {@link #authenticateReader}, but fails if the user may read no key in the namespace, which
+   * would otherwise look empty. The default namespace is exempt, because clients such as the
+   * console start there before they know what their user can read.
+   */
+  public Future<AuthorizedCaller> authorizeReader(CallContext context, Namespace namespace) {
+    return authenticateReader(context)
+        .map(reader -> {
+          KeyRange keys = Keys.prefix(namespace.root() + "/").range();
+          if (namespace.isDefault()
+              || Authorizer.readable(reader.view.auth(), reader.caller).stream()
+                  .anyMatch(keys::overlaps)) {
+            return reader;
+          }
+          logDeniedRead(context, reader, keys);
+          String text = "permission denied: this user may not read namespace " + namespace;
+          throw new TransportError(Code.PERMISSION_DENIED, text).exception();
+        });
+  }
+
+  /** Logs that a request was denied because its user may not read the keys. */
+  public void logDeniedRead(CallContext context, AuthorizedCaller reader, KeyRange keys) {
+    access.logDenial(context, reader.user(), Access.reading(keys));
   }
 
   /**

@@ -69,6 +69,11 @@ public final class Requester {
     return of(context.derive(deadlineNs, context.credentials()));
   }
 
+  /** Returns a requester for a permission check whose denial doesn't fail the request. */
+  public Requester tentative() {
+    return of(context.tentative());
+  }
+
   /** Returns a requester whose removals are recorded as the result of a health check. */
   public Requester forHealthCheck() {
     return of(context.withRemovalPurpose(Command.Purpose.HEALTH_CHECK));

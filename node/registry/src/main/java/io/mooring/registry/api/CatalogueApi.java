@@ -3,6 +3,7 @@ package io.mooring.registry.api;
 import io.mooring.api.error.EtcdError;
 import io.mooring.base.BackPressure;
 import io.mooring.catalogue.Catalogue;
+import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.Subscriptions;
 import io.mooring.catalogue.control.CatalogueService;
 import io.mooring.config.catalogue.Source;
@@ -51,6 +52,8 @@ public final class CatalogueApi {
       Function<CallContext, Future<long[]>> heldLeases,
       DepartureSync departures,
       AtomicInteger openStreams) {}
+
+  private static final String ALL_NAMESPACES = "*";
 
   private final Loop loop;
   private final Shared shared;
@@ -121,20 +124,26 @@ public final class CatalogueApi {
   }
 
   Future<HttpReply> prometheus(CallContext context, Arguments arguments) {
-    return listBuilder(context, arguments)
-        .compose(lists -> onReaderThread(() -> lists.prometheusTargets(shared.budget())))
+    boolean all = arguments.text("namespace").equals(ALL_NAMESPACES);
+    return listBuilder(context, arguments, all ? Namespace.DEFAULT : arguments.namespace())
+        .compose(lists -> onReaderThread(() -> lists.prometheusTargets(all, shared.budget())))
         .map(body -> HttpReply.of(200, HttpReply.JSON, body));
   }
 
   private Future<ListBuilder> listBuilder(CallContext context, Arguments arguments) {
+    return listBuilder(context, arguments, arguments.namespace());
+  }
+
+  private Future<ListBuilder> listBuilder(
+      CallContext context, Arguments arguments, Namespace namespace) {
     // Get the catalog view first, so that the reader's state is at least as new and includes the
     // view's leases.
     return catalogue
         .current(loop)
         .compose(view ->
             service
-                .authenticateReader(context)
-                .map(reader -> new ListBuilder(reader, view, arguments)));
+                .authorizeReader(context, namespace)
+                .map(reader -> new ListBuilder(reader, view, arguments, namespace)));
   }
 
   private Buffer encode(JsonObject list) {
@@ -200,7 +209,7 @@ public final class CatalogueApi {
   /** Opens a change stream. Completes when the stream has started. */
   Future<Void> watch(CallContext context, Arguments arguments, RoutingContext routing) {
     return service
-        .authenticateReader(context)
+        .authorizeReader(context, arguments.namespace())
         .map(reader ->
             new ChangeStream(
                 context, subscriptions, service, reader, arguments, routing.response()))

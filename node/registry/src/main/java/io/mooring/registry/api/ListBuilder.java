@@ -43,11 +43,12 @@ final class ListBuilder {
   /** An instance with the name of its service. */
   record InstanceEntry(ServiceName service, Instance instance) {}
 
-  ListBuilder(AuthorizedCaller reader, CatalogueView view, Arguments arguments) {
+  ListBuilder(
+      AuthorizedCaller reader, CatalogueView view, Arguments arguments, Namespace namespace) {
     this.reader = reader;
     this.view = view;
     this.arguments = arguments;
-    this.namespace = arguments.namespace();
+    this.namespace = namespace;
   }
 
   /** Selects the instances that the user may read and that match the {@code meta} arguments. */
@@ -200,11 +201,16 @@ final class ListBuilder {
   }
 
   /** Not paginated, because Prometheus does not support pagination. */
-  List<byte[]> prometheusTargets(HttpMemory budget) {
+  List<byte[]> prometheusTargets(boolean allNamespaces, HttpMemory budget) {
     InstanceFilter selection = withStatus(filterIgnoringStatus(null), requestedStatus());
+    String name = arguments.optional("service");
+    TreeCursor<Service> all = allNamespaces ? view.services().cursor() : requestedServices();
     try (EncodingBuffer groups = new EncodingBuffer(budget)) {
-      for (TreeCursor<Service> all = requestedServices(); all.next(); ) {
+      while (all.next()) {
         ServiceName service = all.value().fullName();
+        if (name != null && !name.equals(service.name())) {
+          continue;
+        }
         selection.forEach(
             all.value(),
             instance ->

@@ -16,6 +16,7 @@ import io.mooring.raft.RaftStatus;
 import io.mooring.read.LeaseReader;
 import io.vertx.core.Future;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -41,24 +42,28 @@ public final class AccessControl {
   private final Tokens tokens;
   private final LeaseReader leases;
   private final RenewalCache renewals;
+  private final DenialLog denials;
 
   /**
    * Creates the access control for one client event loop.
    *
    * @param leases finds the keys attached to leases
    * @param renewals shared by all event loops
+   * @param denials shared by all event loops
    */
   public AccessControl(
       Consensus consensus,
       long memberId,
       Tokens tokens,
       LeaseReader leases,
-      RenewalCache renewals) {
+      RenewalCache renewals,
+      DenialLog denials) {
     this.memberId = memberId;
     this.consensus = consensus;
     this.tokens = tokens;
     this.leases = leases;
     this.renewals = renewals;
+    this.denials = denials;
   }
 
   /**
@@ -70,19 +75,26 @@ public final class AccessControl {
   public Future<View> authorizeLocal(CallContext context, Supplier<Access> access) {
     View view = consensus.view();
     return view.auth().enabled()
-        ? recheckIfDenied(context, latest -> authorize(context, latest, access))
+        ? authorizeLatest(context, access.get(), (latest, caller) -> latest)
         : Future.succeededFuture(view);
   }
 
-  /** Runs a permission check again if the leader denies it while it may be missing a grant. */
-  private <T> Future<T> recheckIfDenied(CallContext context, Function<View, Future<T>> check) {
-    boolean mayBeStale = isLeaderWithUnappliedEntries();
-    Future<T> result = check.apply(consensus.view());
-    return !mayBeStale || result.succeeded()
-        ? result
-        : result.recover(cause ->
+  /** Checks an access, and again if the leader denies it while it may be missing a grant. */
+  private <T> Future<T> authorizeLatest(
+      CallContext context, Access access, BiFunction<View, Caller, T> result) {
+    Function<CallContext, Future<T>> check =
+        call -> {
+          View view = consensus.view();
+          return authenticateAndAuthorize(call, view, access).map(it -> result.apply(view, it));
+        };
+    if (!isLeaderWithUnappliedEntries()) {
+      return check.apply(context);
+    }
+    return check
+        .apply(context.tentative())
+        .recover(cause ->
             EtcdException.is(cause, EtcdError.PERMISSION_DENIED)
-                ? catchUp(context).compose(upToDate -> check.apply(consensus.view()))
+                ? catchUp(context).compose(upToDate -> check.apply(context))
                 : Future.failedFuture(cause));
   }
 
@@ -150,12 +162,12 @@ public final class AccessControl {
    * @return the user; fails if the call is unauthenticated, or if the user lacks permission
    */
   public Future<Caller> authenticateAndAuthorize(CallContext context, View view, Access access) {
-    return authenticate(context).compose(caller -> require(view, caller, access));
+    return authenticate(context).compose(caller -> require(context, view, caller, access));
   }
 
   /** Like the other overload, against this member's latest view. */
   public Future<Caller> authenticateAndAuthorize(CallContext context, Access access) {
-    return recheckIfDenied(context, view -> authenticateAndAuthorize(context, view, access));
+    return authorizeLatest(context, access, (latest, caller) -> caller);
   }
 
   /**
@@ -167,28 +179,53 @@ public final class AccessControl {
   public Future<View> authorizeRenewal(CallContext context, long leaseId) {
     View view = consensus.view();
     return view.auth().enabled()
-        ? authenticate(context).compose(caller -> requireRenewal(view, caller, leaseId)).map(view)
+        ? authenticate(context)
+            .compose(caller -> requireRenewal(context, view, caller, leaseId))
+            .map(view)
         : Future.succeededFuture(view);
   }
 
-  private Future<Caller> requireRenewal(View view, Caller caller, long leaseId) {
+  private Future<Caller> requireRenewal(
+      CallContext context, View view, Caller caller, long leaseId) {
     Lease lease = view.leases().get(leaseId);
     Object permissions = Authorizer.permissionsToken(view.auth(), caller);
     if (lease == null || permissions == null) {
-      return require(view, caller, Access.writingKeysOf(leaseId));
+      return require(context, view, caller, Access.writingKeysOf(leaseId));
     }
     return renewals.contains(lease, permissions)
         ? Future.succeededFuture(caller)
-        : require(view, caller, Access.writingKeysOf(leaseId))
+        : require(context, view, caller, Access.writingKeysOf(leaseId))
             .onSuccess(allowed -> renewals.add(lease, permissions, consensus.view().leases()));
   }
 
-  private Future<Caller> require(View view, Caller caller, Access access) {
+  private Future<Caller> require(CallContext context, View view, Caller caller, Access access) {
     return check(view, caller, access)
-        .compose(rejection ->
-            rejection == null
-                ? Future.succeededFuture(caller)
-                : Future.failedFuture(rejection.exception()));
+        .compose(rejection -> {
+          if (rejection == EtcdError.PERMISSION_DENIED) {
+            logDenial(context, caller.user(), access);
+          }
+          return rejection == null
+              ? Future.succeededFuture(caller)
+              : Future.failedFuture(rejection.exception());
+        });
+  }
+
+  /** Logs the part of a denied access that the user lacks permission for. */
+  public void logDenial(CallContext context, String user, Access access) {
+    logDenial(context, user, DenialLog.deniedAction(consensus.view().auth(), user, access));
+  }
+
+  /**
+   * Logs a denied client request, at a limited rate. The checks in this class call it themselves.
+   *
+   * @param action completes "the user may not"; any client text in it must be {@linkplain KeyText
+   *     quoted}
+   */
+  public void logDenial(CallContext context, String user, String action) {
+    CallOrigin origin = context.origin();
+    if (origin != null && !context.isTentative()) {
+      denials.record(context.loop().nowNs(), origin, user, action);
+    }
   }
 
   private Future<@Nullable WireError> check(View view, Caller caller, Access access) {

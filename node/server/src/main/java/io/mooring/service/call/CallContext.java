@@ -17,6 +17,7 @@ public sealed class CallContext {
   private final Credentials credentials;
   private final boolean requireLeader;
   private volatile boolean abandoned;
+  private boolean tentative;
   private @Nullable CallOrigin origin;
   private Command.Purpose removalPurpose = Command.Purpose.DEREGISTRATION;
 
@@ -91,6 +92,20 @@ public sealed class CallContext {
     CallContext derived = new CallContext(loop, otherDeadlineNs, actingCredentials, false);
     derived.origin = origin;
     return derived;
+  }
+
+  /**
+   * Returns the context for a permission check whose denial doesn't fail the call, and is therefore
+   * not logged.
+   */
+  public final CallContext tentative() {
+    CallContext copy = derive(deadlineNs, credentials);
+    copy.tentative = true;
+    return copy;
+  }
+
+  final boolean isTentative() {
+    return tentative;
   }
 
   /**

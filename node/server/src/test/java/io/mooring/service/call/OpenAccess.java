@@ -20,7 +20,7 @@ public final class OpenAccess implements Tokens {
   }
 
   static AccessControl over(Consensus consensus, LeaseReader leases, RenewalCache renewals) {
-    return new AccessControl(consensus, 1, new OpenAccess(), leases, renewals);
+    return new AccessControl(consensus, 1, new OpenAccess(), leases, renewals, new DenialLog());
   }
 
   @Override

@@ -82,6 +82,11 @@ enum Step {
         assertThat(client.blocking().instances("pay")).hasSameSizeAs(day.pay);
       }
       assertThat(day.mooring(day.endpoints(), "services pay -w json")).hasLineCount(day.pay.size());
+      if (day.serves(Api.CATALOG)) {
+        String request = "GET /catalogue/v1/prometheus?namespace=*&service=pay";
+        assertThat(new JsonArray(Api.send(day.http(day.url(LEADER)), request, "")))
+            .hasSameSizeAs(day.pay);
+      }
     }
   },
 

@@ -346,19 +346,19 @@ tests:
   - name: one namespace reaches 80% of a quota, and another stays below
     interval: 1m
     input_series:
-      - series: mooring_quota_usage{job="mooring", instance="a", quota="namespace pay", resource="keys"}
+      - series: mooring_quota_usage{job="mooring", instance="a", quota="namespace pay", registry_namespace="pay", resource="keys"}
         values: 80x10
-      - series: mooring_quota_limit{job="mooring", instance="a", quota="namespace pay", resource="keys"}
+      - series: mooring_quota_limit{job="mooring", instance="a", quota="namespace pay", registry_namespace="pay", resource="keys"}
         values: 100x10
-      - series: mooring_quota_usage{job="mooring", instance="a", quota="namespace shop", resource="keys"}
+      - series: mooring_quota_usage{job="mooring", instance="a", quota="namespace shop", registry_namespace="shop", resource="keys"}
         values: 79x10
-      - series: mooring_quota_limit{job="mooring", instance="a", quota="namespace shop", resource="keys"}
+      - series: mooring_quota_limit{job="mooring", instance="a", quota="namespace shop", registry_namespace="shop", resource="keys"}
         values: 100x10
     alert_rule_test:
       - alertname: MooringTeamQuotaNearlyUsed
         eval_time: 6m
         exp_alerts:
-          - exp_labels: {severity: warning, job: mooring, quota: namespace pay, resource: keys}
+          - exp_labels: {severity: warning, job: mooring, registry_namespace: pay, quota: namespace pay, resource: keys}
             exp_annotations:
               summary: "mooring: namespace pay uses 80% of its limit (keys)"
               description: Its writes are rejected at 100%. Run mooring quota, then reduce the usage or raise the limit.

@@ -159,7 +159,7 @@ public final class AgentIndex {
   public Future<List<InstanceName>> filterWritable(ConsulRequest call, List<InstanceName> names) {
     List<? extends Future<?>> checks =
         names.stream()
-            .map(name -> registry.instances().requireWrite(call.requester(), name))
+            .map(name -> registry.instances().requireWrite(call.requester().tentative(), name))
             .toList();
     return Future.join(checks)
         .otherwiseEmpty()

@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KvRoutes {
 
+  private static final List<String> CONFIG_FILES = List.of(".yml", ".yaml", ".properties");
+
   private final StoreAccess store;
   private final IndexedReads indexedReads;
   private final KvReader reader;
@@ -69,12 +71,37 @@ public final class KvRoutes {
   // Reads.
 
   private Future<HttpReply> get(ConsulRequest call) {
-    Scope scope = call.has("recurse") || call.has("keys") ? prefixOf(call) : keyOf(call);
+    Scope scope = isRecursive(call) ? prefixOf(call) : keyOf(call);
+    indexedReads.requireLeader(call);
+    if (!isFileWatch(call, scope)) {
+      return get(call, scope);
+    }
+    return store
+        .mayRead(call.requester(), scope.keys())
+        .compose(wholePrefix -> get(call, new Scope(scope.key(), wholePrefix)));
+  }
+
+  private Future<HttpReply> get(ConsulRequest call, Scope scope) {
     Content content = call.has("keys") ? Content.KEYS : Content.KEYS_AND_VALUES;
     Query query = new Query(scope, content, call.mode().storeConsistency(), call.clientIndex());
-    indexedReads.requireLeader(call);
+    String variant = scope.isPrefix() ? "prefix" : "key";
     return read(call.requester(), call, query)
-        .compose(first -> indexedReads.reply(call, first, source(call, query, first)));
+        .compose(first -> indexedReads.reply(call, variant, first, source(call, query, first)));
+  }
+
+  private static boolean isRecursive(ConsulRequest call) {
+    return call.has("recurse") || call.has("keys");
+  }
+
+  /**
+   * With {@code format=FILES}, Spring watches each file with a recursive read. A permission on the
+   * prefix {@code pay.yml} would also cover {@code pay.yml-editor/}, so a user without one reads
+   * just the file.
+   */
+  private static boolean isFileWatch(ConsulRequest call, Scope scope) {
+    return call.has("recurse")
+        && !call.has("raw")
+        && CONFIG_FILES.stream().anyMatch(scope.key()::endsWith);
   }
 
   /**
@@ -82,7 +109,7 @@ public final class KvRoutes {
    * write must end a wait on a prefix that has no keys.
    */
   private BlockingQueries.Source source(ConsulRequest call, Query query, IndexedResult first) {
-    boolean isEmptyPrefix = query.scope().isPrefix() && first.reply().status() == 404;
+    boolean isEmptyPrefix = isRecursive(call) && first.reply().status() == 404;
     Keys watched = isEmptyPrefix ? Keys.key(ConsulKeys.LAST_WRITE) : query.scope().keys();
     // Omit the client's index: a topic reads for many clients, and detects deletes by comparing
     // results.

@@ -150,7 +150,7 @@ public final class SessionRoutes {
     }
     return session.get().owner().user().isEmpty()
         ? requireSessionPermission(call).map(session)
-        : Future.failedFuture(EtcdError.PERMISSION_DENIED.exception());
+        : store.deny(call.requester(), "use another user's session", EtcdError.PERMISSION_DENIED);
   }
 
   private Future<HttpReply> listOne(ConsulRequest call) {
