@@ -39,7 +39,7 @@ final class ServiceNameCheck {
         callees.stream()
             .distinct()
             .filter(it -> it.namespace().equals(namespace))
-            .filter(it -> !it.equals(service) && !it.name().equals("*"))
+            .filter(it -> !it.equals(service) && !it.name().equals(ServicePermissions.ALL))
             .filter(it -> !roles.contains(Namespaces.role(it)) && !hasInstances(cluster, it))
             .forEach(it -> invocation.printError(warning(it, roles)));
       }
@@ -54,7 +54,7 @@ final class ServiceNameCheck {
   }
 
   private static String warning(ServiceName callee, List<String> roles) {
-    String prefix = Namespaces.role(new ServiceName(callee.namespace(), ""));
+    String prefix = Namespaces.serviceRolePrefix(callee.namespace());
     List<String> known =
         roles.stream()
             .filter(role -> role.startsWith(prefix))

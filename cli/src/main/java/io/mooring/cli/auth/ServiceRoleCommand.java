@@ -1,9 +1,7 @@
 package io.mooring.cli.auth;
 
-import static io.mooring.client.Permission.Access.READ;
-import static io.mooring.client.Permission.Access.READ_WRITE;
+import static io.mooring.client.BlockingClient.await;
 
-import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
 import io.mooring.cli.command.AdminCommand;
@@ -11,12 +9,13 @@ import io.mooring.cli.command.Invocation;
 import io.mooring.cli.command.NamespaceOption;
 import io.mooring.cli.command.Namespaces;
 import io.mooring.cli.command.OptionValues;
+import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.UsageException;
+import io.mooring.client.Auth;
 import io.mooring.client.KeyRange;
 import io.mooring.client.Permission;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
@@ -38,16 +37,6 @@ import picocli.CommandLine.Parameters;
     })
 final class ServiceRoleCommand extends AdminCommand {
 
-  /** Spring's configuration directories, for the starter and for Spring Cloud Consul. */
-  private static final List<String> CONFIG_DIRECTORIES = List.of("/config/", "/consul/kv/config/");
-
-  /** The configuration that every Spring application reads. */
-  private static final String SHARED_CONFIG = "application";
-
-  /** Consul's own convention for leader election is {@code service/NAME/leader}. */
-  private static final List<String> LOCK_DIRECTORIES =
-      List.of("/locks/", "/elections/", "/consul/kv/locks/", "/consul/kv/service/");
-
   @Parameters(
       index = "0",
       paramLabel = "NAME",
@@ -59,7 +48,8 @@ final class ServiceRoleCommand extends AdminCommand {
       order = 1,
       paramLabel = "SERVICES",
       description =
-          "Comma-separated services that it calls, each as NAME or NAMESPACE/NAME (repeatable)")
+          "Comma-separated services that it calls, each as NAME or NAMESPACE/NAME; the name *"
+              + " matches every service in the namespace (repeatable)")
   private List<String> calls = new ArrayList<>();
 
   @Option(
@@ -73,12 +63,17 @@ final class ServiceRoleCommand extends AdminCommand {
 
   @Override
   protected int run(RemoteCluster cluster, Invocation invocation) {
-    Map<KeyRange, Permission> permissions = permissions();
+    checkServiceName("NAME", name);
     ServiceName service = new ServiceName(namespace.get(), name);
-    String role = Namespaces.role(service);
+    List<ServiceName> callees = callees();
+    ServicePermissions wanted = new ServicePermissions(service, callees);
+    Auth auth = cluster.client().auth();
     RoleUpdate update =
-        new RoleUpdate(cluster.client().auth(), role, users, invocation, isJsonOutput());
-    ServiceNameCheck.warn(cluster, service, callees(), invocation);
+        new RoleUpdate(auth, Namespaces.role(service), users, invocation, isJsonOutput());
+    ServiceNameCheck.warn(cluster, service, callees, invocation);
+    List<String> roles = await(auth.roles());
+    Map<KeyRange, Permission> permissions = wanted.byRange(roles);
+    wanted.reclaimAliases(auth, roles).forEach(it -> invocation.err().println(SafeText.of(it)));
     update.grant(permissions.values());
     update.retain(permissions.keySet());
     update.finish();
@@ -92,46 +87,14 @@ final class ServiceRoleCommand extends AdminCommand {
         .toList();
   }
 
-  /** Validates the arguments, and returns the role's permissions by key range. */
-  private Map<KeyRange, Permission> permissions() {
-    checkServiceName("NAME", name);
-    NamespaceKeys keys = namespace.get().keys();
-    Map<KeyRange, Permission> permissions = new LinkedHashMap<>();
-    for (ServiceName callee : callees()) {
-      for (String directory : instanceDirectories(callee.namespace().keys())) {
-        put(permissions, READ, NamespaceKeys.prefix(directory, callee.name()));
-      }
-    }
-    for (String directory : CONFIG_DIRECTORIES) {
-      for (String application : List.of(SHARED_CONFIG, name)) {
-        put(permissions, READ, keys.root() + directory + application + "/");
-        put(permissions, READ, keys.root() + directory + application + ","); // its profiles
-      }
-    }
-    // These come last, to replace the read permissions of a service that calls itself.
-    List<String> owned = new ArrayList<>(instanceDirectories(keys));
-    owned.addAll(List.of(keys.alive(), keys.clients()));
-    LOCK_DIRECTORIES.forEach(directory -> owned.add(keys.root() + directory));
-    owned.forEach(directory -> put(permissions, READ_WRITE, NamespaceKeys.prefix(directory, name)));
-    return permissions;
-  }
-
-  private static List<String> instanceDirectories(NamespaceKeys keys) {
-    return List.of(keys.serving(), keys.standby(), keys.overrides());
-  }
-
-  private static void put(
-      Map<KeyRange, Permission> permissions, Permission.Access access, String prefix) {
-    KeyRange range = KeyRange.prefix(prefix);
-    permissions.put(range, Permission.of(access, range));
-  }
-
   private ServiceName parseCallee(String text) {
     int slash = text.indexOf('/');
     Namespace calleeNamespace =
         slash < 0 ? namespace.get() : OptionValues.namespace(text.substring(0, slash));
     String callee = text.substring(slash + 1);
-    checkServiceName("calls", callee);
+    if (!callee.equals(ServicePermissions.ALL)) {
+      checkServiceName("calls", callee);
+    }
     return new ServiceName(calleeNamespace, callee);
   }
 

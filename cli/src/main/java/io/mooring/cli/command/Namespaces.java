@@ -39,8 +39,12 @@ public final class Namespaces {
 
   /** Returns the name of the role that {@code auth service} creates. */
   public static String role(ServiceName service) {
-    Namespace namespace = service.namespace();
-    return "service:" + (namespace.isDefault() ? "" : namespace + "/") + service.name();
+    return serviceRolePrefix(service.namespace()) + service.name();
+  }
+
+  /** Returns the text that precedes a service's name in the name of its role. */
+  public static String serviceRolePrefix(Namespace namespace) {
+    return "service:" + (namespace.isDefault() ? "" : namespace + "/");
   }
 
   /** Returns the namespace in the name of such a role, or null if it names none. */

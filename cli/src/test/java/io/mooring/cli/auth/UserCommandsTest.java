@@ -156,7 +156,7 @@ class UserCommandsTest {
   @Test
   void anInvalidServiceRoleChangesNothing() {
     for (String arguments :
-        List.of("a/b", "pay,eu", "pay --calls a,,b", "pay --calls a/b/c", "pay --calls *")) {
+        List.of("a/b", "pay,eu", "pay --calls a,,b", "pay --calls a/b/c", "pay --calls a*")) {
       assertRefused("auth service " + arguments, "must be a service name");
     }
     assertRefused("auth service pay --calls Test/a", "namespace", "lowercase");
