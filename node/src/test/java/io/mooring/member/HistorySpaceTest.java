@@ -6,10 +6,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.etcdserverpb.CompactionRequest;
+import io.mooring.api.etcdserverpb.CompactionResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.api.storage.PinRegistry;
+import io.mooring.api.testing.Covers;
 import io.mooring.machine.View;
+import io.mooring.snapshot.SnapshotService;
 import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestCluster;
 import java.nio.file.Path;
@@ -173,6 +177,44 @@ class HistorySpaceTest {
     cluster.found("a");
     churnBelow(1_200, 500 * MIB);
     assertThat(keptMebibytes()).isGreaterThanOrEqualTo(128);
+  }
+
+  @Test
+  @Tag("gate")
+  @Covers("R39")
+  void aSlowReplicaKeepsNoCompactedHistoryThatWritesNeed() {
+    cluster.flags().put("quota-backend-bytes", "8MiB");
+    cluster.flags().put("auto-compaction-by-space", "false");
+    cluster.found("a");
+    try (PinRegistry.Pin pin = pinForReplica()) {
+      churn(5);
+      compact();
+      until(() -> {
+        if (view().engine().state().logicalBytes() < 15 * MIB / 2) {
+          put("k0");
+        }
+        return pin.broken();
+      });
+    }
+    churnBelow(1, 4 * MIB);
+
+    try (PinRegistry.Pin pin = pinForReplica()) {
+      assertThatThrownBy(() -> churn(9)).hasMessageContaining("space exceeded");
+      until(() -> view().alarms().noSpace());
+      compact();
+      until(pin::broken);
+    }
+  }
+
+  private PinRegistry.Pin pinForReplica() {
+    PinRegistry pins = cluster.leader().core().apply().pins();
+    return pins.pin(
+        view().revision(), SnapshotService.REPLICA_PIN_OWNER, System.nanoTime() + (1L << 40));
+  }
+
+  private void compact() {
+    CompactionRequest all = CompactionRequest.newBuilder().setRevision(view().revision()).build();
+    cluster.call("a", "KV/Compact", all, CompactionResponse.getDefaultInstance());
   }
 
   @Test

@@ -140,6 +140,11 @@ public final class PinRegistry {
     breakIf(pin -> pin.revision < revision);
   }
 
+  /** Like {@link #breakBelow(long)}, but breaks only one owner's pins. */
+  public void breakBelow(long revision, String owner) {
+    breakIf(pin -> pin.revision < revision && pin.owner.equals(owner));
+  }
+
   private void breakIf(Predicate<Pin> condition) {
     synchronized (lock) {
       pins.removeIf(pin -> {

@@ -3,6 +3,8 @@ package io.mooring.background;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
+import io.mooring.snapshot.SnapshotService;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -12,9 +14,10 @@ import org.slf4j.LoggerFactory;
  * removal of old revisions only for a limited time. Runs on the background event loop of every
  * member.
  *
- * <p>With space-based compaction, the delay is also limited by space. A pin is broken once writes
- * have used three quarters of the space that the member had left when a compaction passed that pin.
- * A store that is already full keeps its pins, because otherwise no backup of it could complete.
+ * <p>The delay is also limited by space, regardless of who requested the compaction. A pin is
+ * broken once writes have used three quarters of the space that the member had left when a
+ * compaction passed that pin. A store that is already full keeps its pins, because otherwise no
+ * backup of it could complete, except for those of read replicas (R39).
  *
  * <p>Raft snapshots, verification and defragmentation release history as they go. They finish if
  * they can read the live data before writes use up that space, and can read history faster than it
@@ -25,7 +28,7 @@ public final class PinExpiry {
   private static final Logger LOG = LoggerFactory.getLogger(PinExpiry.class);
 
   /** Interval between checks, which is also the longest that an expired pin survives. */
-  static final long CHECK_INTERVAL_NS = 1_000_000_000;
+  static final long CHECK_INTERVAL_NS = AutoCompaction.SPACE_INTERVAL_NS;
 
   /**
    * Pins that delay a compaction are broken once the remaining space falls below 1/4 of what it was
@@ -36,32 +39,34 @@ public final class PinExpiry {
 
   private static final long NO_COMPACTION_DELAYED = Long.MIN_VALUE;
 
-  private final Loop loop;
   private final PinRegistry pins;
-  private Periodic timer;
+  private final Periodic timer;
 
   /** The remaining space at the time when a pin first delayed a compaction. */
   private long initialRemainingBytes = NO_COMPACTION_DELAYED;
 
-  /** Creates the task, which is idle until {@link #start}. */
-  public PinExpiry(Loop loop, PinRegistry pins) {
-    this.loop = loop;
-    this.pins = pins;
-    this.timer = Periodic.of(loop, CHECK_INTERVAL_NS, () -> pins.expire(loop.nowNs()));
-  }
-
   /**
-   * Also breaks pins that would cause the store to fill up. Call before {@link #start}.
+   * Creates the task, which is idle until {@link #start}. No supplier may block.
    *
-   * @param remainingBytes returns how much the store may still grow; must not block
+   * @param remainingBytes returns how much the store may still grow
+   * @param noSpace returns whether the NOSPACE alarm is active
    */
-  public void withSpaceLimit(LongSupplier compactRevision, LongSupplier remainingBytes) {
-    timer =
+  public PinExpiry(
+      Loop loop,
+      PinRegistry pins,
+      LongSupplier compactRevision,
+      LongSupplier remainingBytes,
+      BooleanSupplier noSpace) {
+    this.pins = pins;
+    this.timer =
         Periodic.of(
             loop,
-            AutoCompaction.SPACE_INTERVAL_NS,
+            CHECK_INTERVAL_NS,
             () -> {
               pins.expire(loop.nowNs());
+              if (noSpace.getAsBoolean()) {
+                pins.breakBelow(compactRevision.getAsLong(), SnapshotService.REPLICA_PIN_OWNER);
+              }
               breakForSpace(compactRevision.getAsLong(), remainingBytes.getAsLong());
             });
   }

@@ -50,7 +50,7 @@ final class OutgoingSnapshot implements SnapshotSource {
    */
   private static final int MIN_CHARGED_BYTES = 64 << 10;
 
-  private static final String OWNER = "transfer to a member";
+  static final String PIN_OWNER = "transfer to a member";
   private static final String RELEASED_MESSAGE = "the snapshot was released";
 
   private final Loop transferLoop;
@@ -96,19 +96,24 @@ final class OutgoingSnapshot implements SnapshotSource {
 
   @Override
   public Future<Outgoing> open(Loop caller) {
+    return open(caller, PIN_OWNER);
+  }
+
+  Future<Outgoing> open(Loop caller, String pinOwner) {
     Promise<Outgoing> promise = caller.promise();
-    takeAndPinSnapshot(caller, promise);
+    takeAndPinSnapshot(caller, pinOwner, promise);
     return promise.future();
   }
 
-  private void takeAndPinSnapshot(Loop caller, Promise<Outgoing> promise) {
+  private void takeAndPinSnapshot(Loop caller, String pinOwner, Promise<Outgoing> promise) {
     apply
         .takeSnapshot(transferLoop)
         .onFailure(promise::tryFail)
-        .onSuccess(viewSnapshot -> pin(caller, viewSnapshot, promise));
+        .onSuccess(viewSnapshot -> pin(caller, pinOwner, viewSnapshot, promise));
   }
 
-  private void pin(Loop caller, ViewSnapshot viewSnapshot, Promise<Outgoing> promise) {
+  private void pin(
+      Loop caller, String pinOwner, ViewSnapshot viewSnapshot, Promise<Outgoing> promise) {
     View view = viewSnapshot.view();
     if (view.membership().voters().isEmpty()) {
       viewSnapshot.close();
@@ -119,10 +124,10 @@ final class OutgoingSnapshot implements SnapshotSource {
     Pin pin =
         apply
             .pins()
-            .tryPin(view.engine(), oldestRevision, OWNER, transferLoop.nowNs() + PIN_TIMEOUT_NS);
+            .tryPin(view.engine(), oldestRevision, pinOwner, transferLoop.nowNs() + PIN_TIMEOUT_NS);
     if (pin == null) { // a compaction intervened, so retry
       viewSnapshot.close();
-      takeAndPinSnapshot(caller, promise);
+      takeAndPinSnapshot(caller, pinOwner, promise);
     } else {
       promise.tryComplete(new Reader(caller, viewSnapshot, pin));
     }

@@ -45,6 +45,9 @@ public final class SnapshotService implements SnapshotTransport {
   /** The number of ranges that a transfer reads concurrently, each on its own thread. */
   public static final int PARALLEL_RANGES = 8;
 
+  /** Owns the pin of a snapshot for a read replica, which must never prolong NOSPACE (R39). */
+  public static final String REPLICA_PIN_OWNER = "transfer to a read replica";
+
   /** How long a replaced engine stays readable. */
   static final long RETIRED_ENGINE_RETENTION_NS = TimeUnit.SECONDS.toNanos(10);
 
@@ -195,6 +198,7 @@ public final class SnapshotService implements SnapshotTransport {
 
   @Override
   public void send(long memberId, long term) {
+    boolean isMember = apply.view().members().get(memberId) != null;
     connector.send(
         memberId,
         term,
@@ -202,7 +206,7 @@ public final class SnapshotService implements SnapshotTransport {
           @Override
           public Future<Outgoing> open(Loop caller) {
             return maySendTo.test(memberId)
-                ? outgoing.open(caller)
+                ? outgoing.open(caller, isMember ? OutgoingSnapshot.PIN_OWNER : REPLICA_PIN_OWNER)
                 : Future.failedFuture(
                     "this member has an unresolved state hash mismatch; see"
                         + " docs/reference/damage.md");

@@ -106,7 +106,13 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
             capacity::storeLimit,
             () -> apply.meter().putBytes.sum() - replayedPutBytes,
             capacity::hasBlockedWrite);
-    PinExpiry pins = new PinExpiry(loop, apply.pins());
+    PinExpiry pins =
+        new PinExpiry(
+            loop,
+            apply.pins(),
+            () -> raft.view().compactRevision(),
+            capacity::ownHeadroomBytes,
+            () -> raft.view().alarms().noSpace());
     compaction =
         retention.ageNs() > 0
             ? AutoCompaction.periodic(loop, clock, raft, admission, memberId, retention.ageNs())
@@ -118,7 +124,6 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
     }
     if (retention.bySpace()) {
       compaction.withBudget(budget);
-      pins.withSpaceLimit(() -> raft.view().compactRevision(), capacity::ownHeadroomBytes);
       DiskSpaceReclaimer reclaimer =
           new DiskSpaceReclaimer(loop, readers, raft::view, disk::spareBytes, disk::freeBytes);
       whileServing.add(new Task(reclaimer::start, reclaimer::stop));

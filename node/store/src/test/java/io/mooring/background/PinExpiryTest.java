@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.eventloop.Loop;
 import io.mooring.simulated.SimScheduler;
+import io.mooring.snapshot.SnapshotService;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
@@ -15,7 +16,9 @@ class PinExpiryTest {
   private final SimScheduler scheduler = new SimScheduler(1);
   private final Loop loop = scheduler.loop("background");
   private final PinRegistry pins = new PinRegistry();
-  private final PinExpiry expiry = new PinExpiry(loop, pins);
+  private final AtomicLong roomBytes = new AtomicLong(400);
+  private final PinExpiry expiry =
+      new PinExpiry(loop, pins, () -> 10, roomBytes::get, () -> roomBytes.get() <= 0);
 
   @Test
   void aPinIsBrokenSoonAfterItsDeadline() {
@@ -32,10 +35,8 @@ class PinExpiryTest {
 
   @Test
   void aPinThatHoldsBackACompactionIsBrokenWhenWritesNeedItsSpace() {
-    AtomicLong roomBytes = new AtomicLong(400);
     PinRegistry.Pin old = pins.pin(7, "test", Long.MAX_VALUE);
     PinRegistry.Pin recent = pins.pin(10, "test", Long.MAX_VALUE);
-    expiry.withSpaceLimit(() -> 10, roomBytes::get);
     expiry.start();
     scheduler.advance(SECOND_NS);
     roomBytes.set(100);
@@ -48,12 +49,16 @@ class PinExpiryTest {
   }
 
   @Test
-  void aStoreThatIsFullAlreadyKeepsItsPins() {
+  void aStoreThatIsFullAlreadyKeepsItsPinsExceptThoseOfReplicas() {
     PinRegistry.Pin backup = pins.pin(7, "test", Long.MAX_VALUE);
-    expiry.withSpaceLimit(() -> 10, () -> -100);
+    PinRegistry.Pin replica = pins.pin(7, SnapshotService.REPLICA_PIN_OWNER, Long.MAX_VALUE);
+    PinRegistry.Pin harmless = pins.pin(10, SnapshotService.REPLICA_PIN_OWNER, Long.MAX_VALUE);
+    roomBytes.set(-100);
     expiry.start();
     scheduler.advance(60 * SECOND_NS);
     assertThat(backup.broken()).isFalse();
+    assertThat(replica.broken()).isTrue();
+    assertThat(harmless.broken()).isFalse();
   }
 
   @Test
