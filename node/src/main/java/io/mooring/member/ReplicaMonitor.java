@@ -13,8 +13,9 @@ import org.slf4j.LoggerFactory;
  * would otherwise not learn of a leader that is missing from its copy of the member table.
  *
  * <p>After a recovery or a restore, the members reject the replica's greeting, which keeps the two
- * histories apart (R38). This task then stops the replica, so that its clients drop their watches
- * and caches, and {@link ReplicaStartup} discards the old data. Runs on the peer event loop.
+ * histories apart (R38). After a rollback, the replica ignores a leader of an earlier term. This
+ * task then stops the replica, so that its clients drop their watches and caches, and {@link
+ * ReplicaStartup} discards the old data. Runs on the peer event loop.
  */
 final class ReplicaMonitor extends Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaMonitor.class);
@@ -43,14 +44,16 @@ final class ReplicaMonitor extends Periodic {
           core.raft().view().members().list().stream()
               .flatMap(member -> member.getPeerURLsList().stream())
               .toList();
-      search.run(knownUrls).onSuccess(this::onResult);
+      long term = core.raft().status().term();
+      search.run(knownUrls).onSuccess(found -> onResult(found, term));
     }
   }
 
-  private void onResult(LeaderSearch.Result found) {
+  private void onResult(LeaderSearch.Result found, long term) {
     searching = false;
     ClusterDescription leader = found.leader();
-    if (found.supersedes(opened.info.clusterId(), opened.storage.directoryFileWriter().ids())) {
+    if (found.supersedes(opened.info.clusterId(), opened.storage.directoryFileWriter().ids())
+        || found.isRolledBackFrom(term)) {
       // The next startup must not serve this data, even if its search for the leader times out.
       DirectoryFileWriter writer = opened.storage.directoryFileWriter();
       writer.markRejectedAsCopy();
@@ -68,7 +71,7 @@ final class ReplicaMonitor extends Periodic {
     opened.fatal.fatal(
         "peers",
         new ExclusionHandler.ExcludedException(
-            "the cluster was recovered, restored or replaced, so this read replica's data is"
-                + " obsolete; restart the replica to copy the new data"));
+            "the cluster was recovered, restored, rolled back or replaced, so this read replica's"
+                + " data is obsolete; restart the replica to copy the new data"));
   }
 }

@@ -81,7 +81,7 @@ final class ReplicaStartup {
     LeaderSearch.Result found = searchOnce();
     if (file.rejectedAsCopy() || found.supersedes(stored.identity().clusterId(), file.ids())) {
       return startFromNothing(
-          "it is from another cluster, or from before a recovery or restore", opener);
+          "it is from another cluster, or from before a recovery, restore or rollback", opener);
     }
     try {
       return opener.apply(null);

@@ -18,6 +18,7 @@ import io.mooring.member.bootstrap.RevisionBump;
 import io.mooring.member.control.ControlledMember;
 import io.mooring.member.datadir.DataFile;
 import io.mooring.net.http.MemberFixture;
+import io.mooring.testing.FileDamage;
 import io.mooring.testing.JsonClient;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestCluster;
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** A read replica's life: how it gets its data, when it discards it, and what members see of it. */
 @Tag("gate")
@@ -150,6 +152,35 @@ class ReadReplicaTest {
     assertThat(retry(() -> currentKeys("r"))).containsExactly("kept", "new");
     assertThat(cluster.status("r").getHeader().getRevision()).isGreaterThan(RevisionBump.DEFAULT);
     assertThat(cluster.keys("r", RangeRequest.newBuilder().setRevision(2))).containsExactly("kept");
+  }
+
+  /** Each restart of the member begins a term, so two leave the replica in a later term. */
+  @ParameterizedTest
+  @ValueSource(ints = {1, 2})
+  @Covers("R38")
+  void startsOverWhenTheLeadersDiskIsRolledBack(int lostTerms) throws IOException {
+    cluster.found("a");
+    cluster.put("a", "kept");
+    cluster.stop("a");
+    FileDamage.copy(directory.resolve("a"), directory.resolve("old"));
+    for (int i = 1; i < lostTerms; i++) {
+      cluster.start("a");
+      cluster.stop("a");
+    }
+    cluster.start("a");
+    for (int i = 0; i < 10; i++) {
+      cluster.put("a", "lost");
+    }
+    TestCluster.Life replica = cluster.launchReplica("r", "a");
+    replica.serving().join();
+    cluster.stop("a");
+
+    cluster.start("a", "--data-dir=" + directory.resolve("old"));
+
+    assertThat(cluster.awaitEnd(replica)).containsAnyOf("(R38)", "obsolete");
+    cluster.put("a", "new");
+    cluster.startReplica("r", "a");
+    assertThat(retry(() -> currentKeys("r"))).containsExactly("kept", "new");
   }
 
   @Test

@@ -50,6 +50,17 @@ public final class LeaderSearch {
               || !DirectoryGuard.isSameHistory(
                   directories, leader.getReplicaVerdict().getDirectories()));
     }
+
+    /**
+     * Whether a quorum follows a leader of an earlier term, which proves that its disks were rolled
+     * back (R38).
+     *
+     * @param term the replica's term before the search began
+     */
+    public boolean isRolledBackFrom(long term) {
+      long confirmedTerm = leader == null ? 0 : leader.getReplicaVerdict().getConfirmedTerm();
+      return confirmedTerm != 0 && confirmedTerm < term;
+    }
   }
 
   public LeaderSearch(

@@ -34,6 +34,7 @@ import io.vertx.core.Future;
 import java.net.URI;
 import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
@@ -46,6 +47,9 @@ import org.jspecify.annotations.Nullable;
  * {@link #renewOnStream}.
  */
 public final class LeaderRequestHandler {
+
+  /** Well within the time that a read replica waits for a description. */
+  private static final long CONFIRM_TIMEOUT_NS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private final Loop loop;
   private final MemberInfo member;
@@ -76,25 +80,37 @@ public final class LeaderRequestHandler {
   }
 
   void register(PeerNetwork peers) {
-    peers.serve(
-        PeerMethod.DESCRIBE, (request, call) -> Future.succeededFuture(describe(request, call)));
+    peers.serve(PeerMethod.DESCRIBE, this::describe);
     peers.serve(PeerMethod.JOIN, this::join);
     peers.serve(PeerMethods.ASK, this::respond);
     peers.serveOnStream(this::renewOnStream);
   }
 
-  private ClusterDescription describe(DescribeCluster request, PeerMethod.Call call) {
-    View current = view.get();
-    ClusterDescription.Builder description = ClusterDescription.newBuilder();
-    if (request.hasReplica()) {
-      description.setReplicaVerdict(replicaCheck.apply(request.getReplica(), call));
+  private Future<ClusterDescription> describe(DescribeCluster request, PeerMethod.Call call) {
+    if (!request.hasReplica()) {
+      return Future.succeededFuture(description().build());
     }
-    return description
+    ReplicaVerdict verdict = replicaCheck.apply(request.getReplica(), call);
+    Services leader = servicesIfLeader();
+    Future<Long> confirmedTerm =
+        leader == null || !verdict.getRejection().isEmpty()
+            ? Future.succeededFuture(0L)
+            : leader
+                .consensus
+                .linearizable(loop, loop.nowNs() + CONFIRM_TIMEOUT_NS)
+                .map(View::appliedTerm)
+                .otherwise(0L);
+    return confirmedTerm.map(term ->
+        description().setReplicaVerdict(verdict.toBuilder().setConfirmedTerm(term)).build());
+  }
+
+  private ClusterDescription.Builder description() {
+    View current = view.get();
+    return ClusterDescription.newBuilder()
         .setClusterId(member.clusterId())
         .setAppliedIndex(current.appliedIndex())
         .addAllMembers(current.members().list())
-        .setIsLeader(servicesIfLeader() != null)
-        .build();
+        .setIsLeader(servicesIfLeader() != null);
   }
 
   private Future<JoinResponse> join(JoinRequest request, PeerMethod.Call call) {

@@ -255,10 +255,24 @@ final class Leader implements Role {
       from.onMessageReceived();
       if (message instanceof Message.AppendRejected rejected) {
         handleAppendRejected(rejected, from);
-      } else if (message instanceof Message.Appended appended
-          && appended.matchIndex() <= log.lastIndex()) {
-        from.onAcknowledged(appended.matchIndex(), log.base().index());
+      } else if (message instanceof Message.Appended appended) {
+        handleReplicaAppended(appended, from);
       }
+    }
+  }
+
+  /**
+   * A replica has only committed entries, and a leader has all of those. An acknowledgement beyond
+   * this log therefore proves that the members' disks were rolled back, and rejecting it stops the
+   * replica (R38).
+   */
+  private void handleReplicaAppended(Message.Appended message, Progress from) {
+    if (message.matchIndex() <= log.lastIndex()) {
+      from.onAcknowledged(message.matchIndex(), log.base().index());
+    } else {
+      raft.send(
+          new Message.AppendRejected(
+              raft.memberId(), message.from(), raft.term(), message.matchIndex(), log.last()));
     }
   }
 

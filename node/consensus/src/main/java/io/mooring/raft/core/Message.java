@@ -132,7 +132,8 @@ public sealed interface Message {
   }
 
   /**
-   * Rejects an append because the sender's log does not contain the preceding entry.
+   * Rejects an append because the sender's log does not contain the preceding entry. A leader also
+   * sends it to a read replica that has acknowledged an entry beyond the leader's log (R38).
    *
    * @param rejectedIndex the index of that missing entry
    * @param hint the sender's last entry that may match the leader's log. Neither its index nor its

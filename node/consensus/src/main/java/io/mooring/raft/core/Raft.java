@@ -48,6 +48,7 @@ public final class Raft {
   private HardState hardState;
 
   private long lastReadContext;
+  private long commitIndexAtLastRead;
   private Set<Long> replicas = Set.of();
 
   /**
@@ -121,7 +122,27 @@ public final class Raft {
       rejectAll(propose);
       return;
     }
-    role.step(message);
+    if (!ReplicaIds.isReplica(memberId()) || checkLeaderHistory(message)) {
+      role.step(message);
+    }
+  }
+
+  /**
+   * Stops this read replica if the leader rejects a committed entry (R38). The leader may confirm a
+   * read before it notices, but does so at an index that this replica had already passed.
+   *
+   * @return false for such a confirmation, which must be ignored
+   */
+  private boolean checkLeaderHistory(Message message) {
+    if (message instanceof Message.AppendRejected rejected) {
+      LostEntriesException.checkLeader(
+          rejected.rejectedIndex() > log.committedIndex(),
+          "the leader's log ends before a committed entry (R38)",
+          rejected.rejectedIndex());
+    }
+    return !(message instanceof Message.ReadIndexReply reply
+        && reply.context() == lastReadContext
+        && reply.index() < commitIndexAtLastRead);
   }
 
   /** Only a leader listens to a read replica, and never adopts its term (R35). */
@@ -189,6 +210,7 @@ public final class Raft {
     Check.that(
         context > lastReadContext, "read context did not increase (R13)", context, lastReadContext);
     lastReadContext = context;
+    commitIndexAtLastRead = log.committedIndex();
     if (role instanceof Leader leader) {
       return leader.addRead(context) ? null : Rejection.FULL;
     }

@@ -1,6 +1,7 @@
 package io.mooring.raft.core;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.mooring.api.testing.Covers;
 import io.mooring.api.util.ReplicaIds;
@@ -138,6 +139,30 @@ class ReplicaFeedTest {
 
     c.raft(1).reportReplicas(Set.of());
     assertThat(c.raft(1).firstMissingIndex()).isEqualTo(4);
+  }
+
+  @Test
+  @Covers("R38")
+  void aReplicaConfirmsNoReadAndStopsIfTheLeaderHasLostItsEntries() {
+    // What this leader sent in the same term, before the members' disks were rolled back.
+    c.raft(REPLICA)
+        .step(
+            new Message.AppendEntries(
+                1, REPLICA, 1, id(1, 1), List.of(PaperCluster.entry(2, 1)), 2, 0, false));
+    List<Message> acknowledgements = c.sent(REPLICA, Message.class);
+    assertThat(c.raft(REPLICA).readIndex(5)).isNull();
+    c.sent(REPLICA, Message.class).forEach(c.raft(1)::step);
+    c.sent(1, Message.Heartbeat.class).forEach(this::respond);
+    List<Message> replies = c.sent(1, Message.class);
+    assertThat(contexts(replies)).containsExactly(5L);
+
+    replies.forEach(c.raft(REPLICA)::step);
+    assertThat(c.turn(REPLICA).reads()).isEmpty();
+
+    acknowledgements.forEach(c.raft(1)::step);
+    assertThatThrownBy(() -> c.sent(1, Message.class).forEach(c.raft(REPLICA)::step))
+        .isInstanceOfSatisfying(
+            LostEntriesException.class, lost -> assertThat(lost.isOwnLog()).isFalse());
   }
 
   private static EntryId id(long index, long term) {
