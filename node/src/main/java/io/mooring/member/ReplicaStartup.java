@@ -6,6 +6,7 @@ import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.BlockingFutures;
 import io.mooring.member.bootstrap.LeaderSearch;
+import io.mooring.member.datadir.DamagedDirectoryException;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.DirectoryFile;
 import io.mooring.member.datadir.EmptyDirectory;
@@ -33,6 +34,7 @@ import org.slf4j.LoggerFactory;
  *   is empty                               waits for a leader, and starts from nothing
  *   is corrupt, or has never caught up     does the same, and discards it
  *   has another history than the leader    discards it (R38)
+ *   cannot be opened with these settings   keeps it, and fails to start
  *   is usable                              starts from it, even if no leader responds
  * </pre>
  *
@@ -86,11 +88,18 @@ final class ReplicaStartup {
     try {
       return opener.apply(null);
     } catch (StartupException e) {
-      if (found.leader() == null || host.closing().getAsBoolean()) {
+      if (!provesDamage(e) || found.leader() == null || host.closing().getAsBoolean()) {
         throw e;
       }
       return startFromNothing(String.valueOf(e.getMessage()), opener);
     }
+  }
+
+  /** Any other failure may come from a setting or the machine, and leaves the data usable. */
+  private boolean provesDamage(StartupException failure) {
+    FormatFile stored = MemberFolder.format(root);
+    return failure instanceof DamagedDirectoryException
+        || (stored != null && stored.corruptionMarker() != null);
   }
 
   private @Nullable DirectoryFile readDirectoryFile() {

@@ -202,7 +202,7 @@ class ReadReplicaTest {
   }
 
   @Test
-  void badSettingsAreRejectedAndLoseNothing() {
+  void badSettingsAreRejectedAndLoseNothing() throws IOException {
     cluster.found("a");
     cluster.put("a", "key");
     cluster.startReplica("r", "a");
@@ -213,6 +213,9 @@ class ReadReplicaTest {
     assertThat(cluster.awaitEnd(cluster.launchReplica("r", "z")))
         .contains("different initial-cluster-token");
     cluster.flags().remove("initial-cluster-token");
+    cluster.flags().put("wal-dir", Files.createFile(directory.resolve("file")).toString());
+    assertThat(cluster.awaitEnd(cluster.launchReplica("r", "a"))).contains("file");
+    cluster.flags().remove("wal-dir");
     assertThat(cluster.awaitEnd(cluster.launch("r", Map.of())))
         .contains("belongs to a read replica");
     cluster.stop("a");

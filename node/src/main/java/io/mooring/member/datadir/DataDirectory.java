@@ -547,7 +547,7 @@ public final class DataDirectory implements AutoCloseable {
 
   /** Returns the error for a member that has lost some of its files. */
   static StartupException missingFileError(Path root, String missing) {
-    return error(
+    return new DamagedDirectoryException(
         root,
         missing
             + " is missing, but this member has been in use; restore it, or replace the member");

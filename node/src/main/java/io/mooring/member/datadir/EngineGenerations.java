@@ -118,7 +118,8 @@ public final class EngineGenerations implements EngineDirectories {
   public String current() throws IOException {
     String name = Files.readString(DataFile.CURRENT.in(root)).strip();
     if (!NAME.matcher(name).matches()) {
-      throw DataDirectory.error(root, "member/CURRENT does not name an engine generation");
+      throw new DamagedDirectoryException(
+          root, "member/CURRENT does not name an engine generation");
     }
     return name;
   }
@@ -136,7 +137,7 @@ public final class EngineGenerations implements EngineDirectories {
     if (pending != null) {
       if (isCommitted(pending, logRestartPoint)) {
         if (!Files.isDirectory(member.resolve(pending.name))) {
-          throw DataDirectory.error(
+          throw new DamagedDirectoryException(
               root,
               "member/"
                   + pending.name
@@ -304,7 +305,7 @@ public final class EngineGenerations implements EngineDirectories {
     }
     Matcher line = INSTALL_LINE.matcher(Files.readString(file));
     if (!line.matches()) {
-      throw DataDirectory.error(root, "member/INSTALL is corrupted");
+      throw new DamagedDirectoryException(root, "member/INSTALL is corrupted");
     }
     return new PendingInstall(line.group(1), line.group(2));
   }
