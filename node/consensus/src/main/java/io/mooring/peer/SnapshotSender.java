@@ -33,7 +33,8 @@ import org.slf4j.LoggerFactory;
  * #MAX_CONCURRENT_TRANSFERS} concurrently, with the rest queued. Confined to the peer event loop.
  *
  * <p>Members go first. Transfers to read replicas start over once no member needs a snapshot, so
- * that they take none of its bandwidth (R39).
+ * that they take none of its bandwidth (R39). A retry runs alongside them instead, in addition to
+ * the limit, or a member that keeps rejecting its snapshot would never let them finish.
  *
  * <p>When a transfer ends, Raft requests a new snapshot on the next heartbeat. A failure is
  * therefore reported to Raft only after a delay, which doubles each time. Otherwise a member with a
@@ -157,8 +158,9 @@ final class SnapshotSender {
 
   private void startQueuedTransfers() {
     boolean memberNeedsOne =
-        waiting.stream().anyMatch(request -> !request.isForReplica())
-            || running.values().stream().anyMatch(transfer -> !transfer.request.isForReplica());
+        Stream.concat(waiting.stream(), running.values().stream().map(it -> it.request))
+            .anyMatch(
+                request -> !request.isForReplica() && !backoffs.containsKey(request.memberId));
     for (Transfer transfer : List.copyOf(running.values())) {
       if (memberNeedsOne && transfer.request.isForReplica()) {
         cancel(transfer.request.memberId, "a member needs one first");
@@ -166,15 +168,20 @@ final class SnapshotSender {
       }
     }
     for (Request request : List.copyOf(waiting)) {
-      if (!closed
-          && running.size() < MAX_CONCURRENT_TRANSFERS
-          && !(memberNeedsOne && request.isForReplica())
-          && waiting.remove(request)) {
+      boolean mayStart =
+          request.isForReplica()
+              ? !memberNeedsOne && running.size() < MAX_CONCURRENT_TRANSFERS
+              : runningToMembers() < MAX_CONCURRENT_TRANSFERS;
+      if (!closed && mayStart && waiting.remove(request)) {
         Transfer transfer = new Transfer(request);
         running.put(request.memberId, transfer);
         transfer.start();
       }
     }
+  }
+
+  private long runningToMembers() {
+    return running.values().stream().filter(transfer -> !transfer.request.isForReplica()).count();
   }
 
   /** Passes a read replica's call to the transfer that is waiting for it, or closes it. */

@@ -24,6 +24,7 @@ import java.io.IOException;
 import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -90,14 +91,10 @@ class SnapshotStreamTest {
   @Test
   @Covers("R39")
   void aReadReplicaYieldsToAMemberAndThenStartsOver() {
-    Peer replica = cluster.member(ReplicaIds.newId(new Random(1)));
     StuckSink replicaSink = new StuckSink(0);
-    replica.network.setSnapshotSink(replicaSink);
-    replica.stopListening();
+    Peer replica = connectReplica(1, replicaSink);
     StuckSink memberSink = receive(0);
     connect(one, two.url());
-    replica.network.update(new PeerAddresses(Map.of(1L, List.of(one.url())), Set.of()));
-    await().until(() -> one.network.connectedForNs(replica.id) >= 0);
     AtomicInteger ended = new AtomicInteger();
     one.network.sendSnapshot(replica.id, 3, new Endless(), ended::incrementAndGet);
     await().until(() -> replicaSink.chunks.get() > 0);
@@ -111,6 +108,37 @@ class SnapshotStreamTest {
     assertThat(ended).hasValue(0);
     replica.close();
     await().until(() -> ended.get() == 1);
+  }
+
+  @Test
+  @Covers("R39")
+  void aMembersRetriesNeitherRestartNorWaitForTheTransfersToReplicas() {
+    StuckSink memberSink = receive(2);
+    connect(one, two.url());
+    one.network.sendSnapshot(2, 3, new Endless(), () -> {});
+    await().until(() -> memberSink.begun.get() == 1);
+    List<StuckSink> replicaSinks = new ArrayList<>();
+    for (int i = 0; i < SnapshotSender.MAX_CONCURRENT_TRANSFERS; i++) {
+      StuckSink sink = new StuckSink(0);
+      replicaSinks.add(sink);
+      one.network.sendSnapshot(connectReplica(i, sink).id, 3, new Endless(), () -> {});
+      await().until(() -> sink.chunks.get() > 0);
+    }
+
+    one.network.sendSnapshot(
+        2, 3, new Endless(), () -> one.network.sendSnapshot(2, 3, new Endless(), () -> {}));
+
+    await().until(() -> memberSink.chunks.get() > 0);
+    assertThat(replicaSinks).extracting(sink -> sink.abandoned.get()).containsOnly(0);
+  }
+
+  private Peer connectReplica(int seed, SnapshotSink sink) {
+    Peer replica = cluster.member(ReplicaIds.newId(new Random(seed)));
+    replica.network.setSnapshotSink(sink);
+    replica.stopListening();
+    replica.network.update(new PeerAddresses(Map.of(1L, List.of(one.url())), Set.of()));
+    await().until(() -> one.network.connectedForNs(replica.id) >= 0);
+    return replica;
   }
 
   @Test
