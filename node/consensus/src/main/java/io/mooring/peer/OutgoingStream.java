@@ -57,6 +57,12 @@ final class OutgoingStream implements FrameChannel.Listener {
    */
   private static final int MAX_OVERFLOW_BYTES = 256 << 10;
 
+  /** Bounds the rate of pings that a peer can request. */
+  private static final long MIN_PING_INTERVAL_NS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  /** Smaller differences in the election timeout are harmless, as during a rolling change. */
+  private static final int MISMATCH_FACTOR = 4;
+
   private final PeerNetwork network;
   private final Loop loop;
   private final PeerConfig config;
@@ -70,6 +76,10 @@ final class OutgoingStream implements FrameChannel.Listener {
 
   private @Nullable Owner owner;
   private String peerVersion = "";
+
+  /** How often the peer expects a ping, or 0 if it didn't say. */
+  private long peerPingIntervalNs;
+
   private boolean sentPortsOpen;
   private boolean closed;
 
@@ -114,6 +124,40 @@ final class OutgoingStream implements FrameChannel.Listener {
     owner = newOwner;
     writePing(); // so that the peer learns this member's capacity before any message
     loop.timer(config.pingIntervalNs(), this::ping);
+    if (peerPingIntervalNs > 0) {
+      warnOfTimeoutMismatch();
+      if (peerPingIntervalNs < config.pingIntervalNs()) {
+        scheduleExtraPing();
+      }
+    }
+  }
+
+  private void warnOfTimeoutMismatch() {
+    long ownNs = config.pingIntervalNs();
+    long factor = Math.max(ownNs, peerPingIntervalNs) / Math.min(ownNs, peerPingIntervalNs);
+    if (factor >= MISMATCH_FACTOR) {
+      network
+          .warnings()
+          .warn(
+              ("the election-timeout of member %s is %s times %s than this one's; use the same"
+                      + " election-timeout and heartbeat-interval on all members and read replicas")
+                  .formatted(
+                      network.name(memberId),
+                      factor,
+                      peerPingIntervalNs > ownNs ? "longer" : "shorter"));
+    }
+  }
+
+  /** A peer with a shorter election timeout would otherwise consider this stream dead. */
+  private void scheduleExtraPing() {
+    loop.timer(
+        Math.max(MIN_PING_INTERVAL_NS, peerPingIntervalNs),
+        () -> {
+          if (!closed) {
+            scheduleExtraPing();
+            writePing();
+          }
+        });
   }
 
   String route() {
@@ -228,6 +272,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   private void handleWelcome(GreetingResponse welcome) {
     if (welcome.getRejection() == GreetingResponse.Rejection.NONE) {
       peerVersion = welcome.getVersion();
+      peerPingIntervalNs = welcome.getPingIntervalNs();
       welcomed.tryComplete(this);
       return;
     }

@@ -200,7 +200,9 @@ final class PeerReceiver implements FrameChannel.Listener {
     }
     greeted = true;
     memberId = greeting.getFrom();
-    respond(PeerFrame.newBuilder().setGreetingResponse(result));
+    respond(
+        PeerFrame.newBuilder()
+            .setGreetingResponse(result.toBuilder().setPingIntervalNs(config.pingIntervalNs())));
     network.raftLoop().timer(config.pingIntervalNs(), this::checkLiveness);
   }
 

@@ -8,13 +8,16 @@ import com.google.protobuf.StringValue;
 import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.ForwardedRequest;
 import io.mooring.api.internalpb.ForwardedResponse;
+import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.testing.Covers;
+import io.mooring.base.CapturedLog;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.net.vertx.VertxContext;
 import io.mooring.peer.PeerCluster.Peer;
 import io.mooring.raft.core.Entry;
 import io.mooring.raft.core.EntryId;
 import io.mooring.raft.core.Message;
+import io.mooring.simulated.ConfigBuilder;
 import io.mooring.testing.Link;
 import io.mooring.testing.TcpProxy;
 import io.vertx.core.Future;
@@ -22,8 +25,10 @@ import io.vertx.core.Promise;
 import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -45,6 +50,31 @@ class PeerNetworkTest {
   @AfterEach
   void close() {
     cluster.close();
+  }
+
+  @Test
+  void aPeerWithAShorterElectionTimeoutIsPingedAtItsOwnRateAndToldWhy() {
+    PeerConfig slow =
+        ConfigBuilder.from(PeerCluster.STEADY)
+            .with(PeerConfig::pingIntervalNs, 500 * SECOND_NS)
+            .with(PeerConfig::linkTimeoutNs, 2_000 * SECOND_NS)
+            .build();
+    try (PeerCluster other = new PeerCluster(slow);
+        CapturedLog log = CapturedLog.of(PeerWarnings.class)) {
+      Peer quick = cluster.member(1);
+      Peer patient = other.member(2);
+      cluster.connect(quick, patient);
+
+      Set<PeerFrame> pings = new HashSet<>();
+      await()
+          .until(() -> {
+            Optional.ofNullable(quick.network.lastPing(2)).ifPresent(pings::add);
+            return pings.size() > 4;
+          });
+      await().until(() -> quick.network.connectedForNs(2) >= 0);
+      assertThat(log.take())
+          .anyMatch(line -> line.contains("election-timeout of member 2 is 10000 times longer"));
+    }
   }
 
   @Test
