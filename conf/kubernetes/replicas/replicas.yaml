@@ -10,6 +10,17 @@ spec:
   ports:
     - {name: client, port: 2379}
 ---
+# Node drains evict one replica at a time, because each new pod must copy the data first.
+apiVersion: policy/v1
+kind: PodDisruptionBudget
+metadata:
+  name: mooring-replicas
+spec:
+  maxUnavailable: 1
+  unhealthyPodEvictionPolicy: AlwaysAllow
+  selector:
+    matchLabels: {app.kubernetes.io/name: mooring-replicas}
+---
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -84,7 +95,8 @@ spec:
             periodSeconds: 5
             timeoutSeconds: 10
           resources:
-            requests: {cpu: "1", memory: 2Gi}
+            # The data volume needs as much space as a member's.
+            requests: {cpu: "1", memory: 2Gi, ephemeral-storage: 10Gi}
             limits: {memory: 2Gi}
           securityContext:
             allowPrivilegeEscalation: false

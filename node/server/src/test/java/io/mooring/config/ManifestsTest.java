@@ -96,11 +96,18 @@ class ManifestsTest {
     assertThat(map(deployment, "spec", "template", "metadata", "labels"))
         .isEqualTo(map(only(all, "Service"), "spec", "selector"))
         .isNotEqualTo(map(set, "spec", "selector", "matchLabels"));
-    for (String field : List.of("resources", "envFrom", "volumeMounts")) {
-      assertThat(list(deployment, "spec", "template", "spec", "containers").get(0))
-          .containsEntry(
-              field, list(set, "spec", "template", "spec", "containers").get(0).get(field));
+    assertThat(map(only(all, "PodDisruptionBudget"), "spec", "selector"))
+        .isEqualTo(map(deployment, "spec", "selector"));
+    Map<String, Object> replica = list(deployment, "spec", "template", "spec", "containers").get(0);
+    Map<String, Object> member = list(set, "spec", "template", "spec", "containers").get(0);
+    for (String field : List.of("envFrom", "volumeMounts")) {
+      assertThat(replica).containsEntry(field, member.get(field));
     }
+    Map<String, Object> claim = list(set, "spec", "volumeClaimTemplates").get(0);
+    Map<String, Object> requests = new HashMap<>(map(member, "resources", "requests"));
+    requests.put("ephemeral-storage", map(claim, "spec", "resources", "requests").get("storage"));
+    assertThat(map(replica, "resources"))
+        .isEqualTo(Map.of("requests", requests, "limits", map(member, "resources", "limits")));
 
     Map<String, String> settings = settings(deployment, "pod");
     assertThat(
