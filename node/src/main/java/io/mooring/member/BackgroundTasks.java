@@ -3,6 +3,7 @@ package io.mooring.member;
 import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.background.ClusterReporter;
 import io.mooring.background.CompactionSampleFile;
+import io.mooring.background.LagWarning;
 import io.mooring.background.MembershipWarnings;
 import io.mooring.base.Limits;
 import io.mooring.catalogue.CatalogueReader;
@@ -32,6 +33,7 @@ import java.util.function.LongSupplier;
  *   always         {@link ClusterReporter}   logs leader and membership changes
  *                  {@link ClientShares}      tracks the memory available to clients
  *   while serving  {@link MembershipWarnings} warns of missing voters and lingering learners
+ *                  {@link LagWarning}        warns while this process is lagging
  * </pre>
  */
 final class BackgroundTasks implements LeaseVerticle.Tasks {
@@ -49,6 +51,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
   private final OpenedMember opened;
   private final ClusterReporter reporter;
   private final MembershipWarnings warnings;
+  private final LagWarning lagWarning;
   private final Periodic memoryChecks;
 
   /**
@@ -82,6 +85,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     reporter = new ClusterReporter(loop, raft, raft.links(), memberId, opened.names, failedCalls);
     warnings =
         new MembershipWarnings(loop, raft, raft.links(), memberId, opened.names, opened.warnings);
+    lagWarning = new LagWarning(loop, raft, opened.warnings);
     memoryChecks =
         Periodic.of(loop, ClientShares.CHECK_INTERVAL_NS, () -> checkMemory(loop.nowNs()));
     storeTasks = core.store().buildTasks(loop, samples, core.exclusion::onRemoved);
@@ -99,8 +103,8 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
   /** Starts the remaining tasks once the member has joined the cluster. Thread-safe. */
   void serve() {
     storeTasks.serve();
-    reporter.startReportingMembers();
-    warnings.start();
+    opened.role.startReporting(reporter, warnings);
+    lagWarning.start();
   }
 
   @Override
@@ -109,6 +113,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     reporter.stop();
     storeTasks.stop();
     warnings.stop();
+    lagWarning.stop();
   }
 
   private void checkMemory(long nowNs) {

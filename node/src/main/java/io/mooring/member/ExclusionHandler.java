@@ -81,8 +81,8 @@ final class ExclusionHandler implements DirectoryGuard.Listener {
 
   @Override
   public void onHistoryMismatch(List<Long> voterIds) {
-    if (mustIgnoreRejections() || opened.config.cluster().isReadReplica()) {
-      return; // see ReplicaMonitor
+    if (mustIgnoreRejections()) {
+      return;
     }
     String voters = voterIds.stream().map(opened.names::of).collect(Collectors.joining(", "));
     stop(

@@ -1,6 +1,5 @@
 package io.mooring.member;
 
-import io.mooring.api.etcdserverpb.Member;
 import io.mooring.apply.ApplyDriver;
 import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.VertxLoop;
@@ -13,8 +12,6 @@ import io.mooring.metrics.MemoryMetrics;
 import io.mooring.metrics.MetricsRegistrar;
 import io.mooring.metrics.PeerMetrics;
 import io.mooring.metrics.QuotaMetrics;
-import io.mooring.metrics.RaftMetrics;
-import io.mooring.metrics.ReadReplicaMetrics;
 import io.mooring.metrics.ServerMetrics;
 import io.mooring.metrics.SnapshotMetrics;
 import io.mooring.metrics.StoreMetrics;
@@ -50,13 +47,16 @@ public final class MemberCore implements RaftVerticle.Components {
             new ClusterNetwork.MemberContext(
                 opened.config,
                 opened.info,
-                opened.host.resources().heapBytes(),
+                opened.role.peerRole(opened),
                 opened.tls.peers(),
                 opened.storage.bootstrap().members(),
                 opened.restored.apply()::view,
                 opened.names,
                 opened.restored.capacity(),
-                new DirectoryGuard(memberId, opened.storage.directoryFileWriter().ids(), exclusion),
+                new DirectoryGuard(
+                    memberId,
+                    opened.storage.directoryFileWriter().ids(),
+                    opened.role.guardListener(exclusion)),
                 exclusion::onRemoved,
                 exclusion::onRejectedAsDuplicate),
             linkLoop,
@@ -102,26 +102,9 @@ public final class MemberCore implements RaftVerticle.Components {
     MemoryMetrics.registerShares(metrics, opened.shares);
     ApplyMetrics.register(metrics, apply());
     LeaseMetrics.registerApplied(metrics, apply());
-    RaftMetrics.register(metrics, memberId, raft(), raft().links(), this::isLearner);
-    ReadReplicaMetrics.register(
-        metrics, opened.config.cluster().isReadReplica(), network::replicas);
+    opened.role.registerMetrics(this);
     PeerMetrics.register(metrics, memberId, apply()::view, network.peers().meters());
     SnapshotMetrics.register(metrics, store.snapshots().meter());
-  }
-
-  /** A joining member is a learner even before it receives the member table that says so. */
-  private boolean isLearner() {
-    if (opened.config.cluster().isReadReplica()) {
-      return false;
-    }
-    long memberId = opened.info.memberId();
-    Member self = apply().view().members().get(memberId);
-    if (self != null) {
-      return self.getIsLearner();
-    }
-    return opened.storage.directoryFileWriter().isJoining()
-        || opened.storage.bootstrap().members().stream()
-            .anyMatch(member -> member.getID() == memberId && member.getIsLearner());
   }
 
   /** Aborts a startup in progress and speeds up shutdown. Thread-safe. */

@@ -2,8 +2,6 @@ package io.mooring.member;
 
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.api.internalpb.Command;
-import io.mooring.api.internalpb.PublishMember;
 import io.mooring.api.util.Threads;
 import io.mooring.audit.AuditFile;
 import io.mooring.audit.Auditor;
@@ -55,7 +53,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Starts a member, and defines the order of its startup and shutdown. Blocks.
+ * Starts a member, and defines the order of its startup and shutdown. The {@link ProcessRole}
+ * supplies the steps that differ for a read replica. Blocks.
  *
  * <h2>Startup</h2>
  *
@@ -120,6 +119,7 @@ final class MemberStartup {
   private final OpenedMember opened;
   private final MemberCore core;
   private final NodeConfig config;
+  private final ProcessRole role;
   private final Loops loops;
   private final StartedComponents components;
 
@@ -132,6 +132,7 @@ final class MemberStartup {
     this.opened = core.opened;
     this.core = core;
     this.config = opened.config;
+    this.role = opened.role;
     this.loops = opened.loops;
     this.components = components;
   }
@@ -169,11 +170,7 @@ final class MemberStartup {
     components.add("stopping corruption reporting", corruption::stop);
     components.add("stopping requests to former members", MembershipWiring.startAnnouncer(core));
 
-    if (isReplica()) {
-      ReplicaMonitor monitor = new ReplicaMonitor(core);
-      monitor.start();
-      components.add("stopping the search for a leader", monitor::stop);
-    }
+    role.startMonitors(core, components);
     GrpcStats grpcStats = new GrpcStats(config.logs().extensiveMetrics());
     Catalogue catalogue = newCatalogue(); // starts no thread yet
     LeaseVerticle<BackgroundTasks> leaseVerticle =
@@ -194,12 +191,12 @@ final class MemberStartup {
             background.loop, config, opened.tls, api.metricsHandler(background.loop));
     closeOnShutdown("closing the metrics listeners", metrics::close);
 
-    boolean isNewReplica = isReplica() && opened.storage.directoryFileWriter().isJoining();
-    if (isNewReplica) {
-      opened.host.hooks().beforeClients(() -> true); // no client depends on it yet
+    boolean warmsUpEarly = role.warmsUpEarly(opened);
+    if (warmsUpEarly) {
+      opened.host.hooks().beforeClients(() -> true);
     }
     List<Integer> clientPorts;
-    if ((hasRegistryListeners() || isReplica()) && MissingQuorumDetector.await(core)) {
+    if (role.awaitMissingQuorum(core)) {
       LOG.warn(
           "no leader yet; serving registry reads from this member's local state, which may be"
               + " stale");
@@ -213,12 +210,10 @@ final class MemberStartup {
       startCatalogue(catalogue, api);
       joinCluster(background, api);
       sharePasswords(passwords);
-      if (!isNewReplica) {
+      if (!warmsUpEarly) {
         opened.host.hooks().beforeClients(core.raft()::othersCanServe);
       }
-      if (isReplica()) {
-        awaitCaughtUp(catalogue);
-      }
+      role.awaitCaughtUp(core, catalogue);
       clientPorts = listenForClients(api);
     }
     background.storeTasks.leases().onClientPortsOpened();
@@ -232,22 +227,6 @@ final class MemberStartup {
   private void deploy(VerticleBase verticle, String name) {
     loops.deploy(verticle, name);
     components.add("stopping " + name, () -> loops.undeploy(verticle, name));
-  }
-
-  private boolean isReplica() {
-    return config.cluster().isReadReplica();
-  }
-
-  /** Waits for the catalog, and for what was written during startup unless there is no leader. */
-  private void awaitCaughtUp(Catalogue catalogue) {
-    Future<?> caughtUp =
-        core.raft()
-            .linearizable(loops.caller(), Long.MAX_VALUE)
-            .transform(read ->
-                config.catalogue().enabled()
-                    ? catalogue.current(loops.caller()).mapEmpty()
-                    : Future.succeededFuture());
-    BlockingFutures.awaitWithoutTimeout(opened.fatal.failOnFatalError(caughtUp), "catching up");
   }
 
   private boolean servesDns() {
@@ -313,9 +292,7 @@ final class MemberStartup {
    * as leader.
    */
   private void joinCluster(BackgroundTasks background, ClientApi api) {
-    if (!isReplica()) {
-      publishAttributes();
-    }
+    role.announce(core);
     MembershipWiring.awaitPromotion(core);
     BlockingFutures.awaitWithoutTimeout(
         opened.fatal.failOnFatalError(opened.storage.directoryFileWriter().flush(loops.caller())),
@@ -335,14 +312,6 @@ final class MemberStartup {
   private boolean anyMemberServes() {
     return loops.connections().isListening()
         || connectedMembers().stream().anyMatch(core.network()::servesClients);
-  }
-
-  /**
-   * Whether there is a DNS or compatibility API listener. Without one, the client ports stay closed
-   * until there is a quorum, as in etcd.
-   */
-  private boolean hasRegistryListeners() {
-    return config.catalogue().enabled() && (servesDns() || !config.dialects().isEmpty());
   }
 
   /**
@@ -367,12 +336,7 @@ final class MemberStartup {
                 api::createHandlers),
             "listening for clients");
     closeOnShutdown("closing the client listeners", clients::stop);
-    if (isReplica()) {
-      // After a fatal error, the replica's data may be obsolete, so it must stop serving at once.
-      closeOnShutdown(
-          "disconnecting the clients gradually",
-          () -> opened.fatal.failOnFatalError(clients.shedConnections()).otherwiseEmpty());
-    }
+    closeOnShutdown("releasing the clients", () -> role.releaseClients(opened, clients));
     core.network().peers().setClientPortsOpen(true);
     components.add(
         "announcing the shutdown", () -> core.network().peers().setClientPortsOpen(false));
@@ -516,19 +480,5 @@ final class MemberStartup {
         secure ? opened.tls.clients() : null,
         optionalTls,
         dialect);
-  }
-
-  /** Publishes this member's name and client URLs to the cluster. */
-  private void publishAttributes() {
-    PublishMember attributes =
-        PublishMember.newBuilder()
-            .setId(opened.info.memberId())
-            .setName(config.name())
-            .addAllClientUrls(config.urls().advertiseClient().stream().map(URI::toString).toList())
-            .build();
-    Command command = Command.newBuilder().setPublishMember(attributes).build();
-    Future<Void> published = AttributePublisher.propose(loops.caller(), core.raft(), command);
-    BlockingFutures.awaitWithoutTimeout(
-        opened.fatal.failOnFatalError(published), "publishing member attributes");
   }
 }

@@ -1,12 +1,12 @@
 package io.mooring.member;
 
-import io.mooring.api.etcdserverpb.Member;
 import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
 import io.vertx.core.Promise;
+import java.util.function.Predicate;
 
 /**
  * Detects that a starting member has state worth serving but no leader. A member that has never
@@ -19,28 +19,25 @@ final class MissingQuorumDetector {
 
   private final Loop loop;
   private final Consensus consensus;
-  private final long memberId;
   private final long electionTimeoutNs;
-  private final boolean isCompleteReplica;
+  private final Predicate<View> hasServed;
   private final Promise<Boolean> quorumMissing = Promise.promise();
 
-  private MissingQuorumDetector(MemberCore core) {
+  private MissingQuorumDetector(MemberCore core, Predicate<View> hasServed) {
     this.loop = core.loops().caller();
     this.consensus = core.raft();
-    this.memberId = core.opened.info.memberId();
-    this.isCompleteReplica =
-        core.opened.config.cluster().isReadReplica()
-            && !core.opened.storage.directoryFileWriter().isJoining();
+    this.hasServed = hasServed;
     this.electionTimeoutNs = core.opened.config.timing().electionTimeoutNs();
   }
 
   /**
    * Blocks until the member has replayed its Raft log and timed out waiting for a leader.
    *
+   * @param hasServed whether the member has served clients before, given its replayed state
    * @return true in that case; false as soon as it has a leader or startup is aborted
    */
-  static boolean await(MemberCore core) {
-    MissingQuorumDetector detector = new MissingQuorumDetector(core);
+  static boolean await(MemberCore core, Predicate<View> hasServed) {
+    MissingQuorumDetector detector = new MissingQuorumDetector(core, hasServed);
     detector.loop.execute(detector::start);
     return BlockingFutures.awaitWithoutTimeout(
         core.opened.fatal.failOnFatalError(detector.quorumMissing.future()),
@@ -69,8 +66,8 @@ final class MissingQuorumDetector {
   private boolean isReplayedWithoutLeader() {
     RaftStatus status = consensus.status();
     View view = consensus.view();
-    Member self = view.members().get(memberId);
-    boolean hasServed = isCompleteReplica || (self != null && self.getClientURLsCount() > 0);
-    return hasServed && status.leaderId() == 0 && view.appliedIndex() >= status.commitIndex();
+    return hasServed.test(view)
+        && status.leaderId() == 0
+        && view.appliedIndex() >= status.commitIndex();
   }
 }

@@ -2,8 +2,6 @@ package io.mooring.member;
 
 import io.mooring.admission.SpaceQuota;
 import io.mooring.api.error.EtcdException;
-import io.mooring.api.internalpb.ClusterDescription;
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.HealthWarnings;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemoryLedger;
@@ -16,18 +14,11 @@ import io.mooring.eventloop.ClientShares;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.cluster.MemberNames;
-import io.mooring.member.bootstrap.AutoBootstrap;
-import io.mooring.member.bootstrap.ClusterProbe;
 import io.mooring.member.bootstrap.LeaderSearch;
-import io.mooring.member.bootstrap.SrvDiscovery;
-import io.mooring.member.bootstrap.TokenDiscovery;
-import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
-import io.mooring.member.datadir.MemberFolder;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.membership.ReplicaAdmission;
 import io.mooring.metrics.MetricsRegistrar;
-import io.mooring.net.dial.SrvResolver;
 import io.mooring.net.http.ClientConnections;
 import io.mooring.raft.RaftVerticle;
 import io.mooring.read.ReaderThreads;
@@ -35,10 +26,8 @@ import io.mooring.store.Environment;
 import io.mooring.store.RestoredStore;
 import io.vertx.core.Handler;
 import io.vertx.core.http.HttpServerRequest;
-import java.security.SecureRandom;
 import java.util.Objects;
 import java.util.stream.Collectors;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The first startup stage: the member has its threads, files and restored state, but doesn't
@@ -51,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 final class OpenedMember {
 
   final NodeConfig config;
+  final ProcessRole role;
   final Host host;
   final MemberFatalHandler fatal;
   final Loops loops;
@@ -88,62 +78,39 @@ final class OpenedMember {
     Loops loops =
         Loops.start(connections, !config.catalogue().probedNetworks().isEmpty(), host, fatal);
     try {
-      boolean isReplica = config.cluster().isReadReplica();
-      FormatFile stored = MemberFolder.format(config.dataDir());
-      if (stored != null) {
-        stored.checkRole(isReplica, config.dataDir().toAbsolutePath().normalize());
-      }
-      return isReplica
-          ? new ReplicaStartup(config, host, loops, tls)
-              .open(leader -> new OpenedMember(config, host, loops, tls, fatal, leader))
-          : repairAndOpen(config, host, loops, tls, fatal);
+      ProcessRole role = ProcessRole.of(config);
+      return role.open(
+          host,
+          loops,
+          tls,
+          fatal,
+          enrollment -> new OpenedMember(config, role, host, loops, tls, fatal, enrollment));
     } catch (RuntimeException | LinkageError e) {
       loops.close();
       throw e;
     }
   }
 
-  /**
-   * Opens the member, repairing any corruption that an earlier run marked or that opening finds.
-   */
-  private static OpenedMember repairAndOpen(
-      NodeConfig config, Host host, Loops loops, MemberTls tls, MemberFatalHandler fatal) {
-    StartupRepair repair = new StartupRepair(config, host, loops, tls, fatal);
-    while (true) {
-      repair.run(); // throws on a second corruption, which ends this loop
-      try {
-        return new OpenedMember(config, host, loops, tls, fatal, null);
-      } catch (RuntimeException e) {
-        if (fatal.hasFailed() || !repair.isNeeded()) {
-          throw e;
-        }
-      }
-    }
-  }
-
   private OpenedMember(
       NodeConfig config,
+      ProcessRole role,
       Host host,
       Loops loops,
       MemberTls tls,
       MemberFatalHandler fatal,
-      @Nullable ClusterDescription replicaLeader) {
+      Enrollment enrollment) {
     this.config = config;
+    this.role = role;
     this.host = host;
     this.loops = loops;
     this.tls = tls;
     this.fatal = fatal;
     clock = host.hooks().clock();
-    SrvDiscovery dns = new SrvDiscovery(SrvResolver.SYSTEM);
     storage =
         StorageOpener.open(
             config,
             host,
-            initialConfig -> TokenDiscovery.resolve(dns.resolve(initialConfig), host.closing()),
-            ClusterProbe.overPeerUrls(loops.caller(), tls.peers()),
-            new AutoBootstrap(
-                config, loops.peer(), loops.files(), tls.peers(), tls.clients(), host.closing()),
-            replicaLeader,
+            enrollment,
             probes -> startMetricsListeners(loops.peer(), config, tls, probes),
             loops.files(),
             fatal);
@@ -151,9 +118,7 @@ final class OpenedMember {
     info =
         new MemberInfo(
             identity.clusterId(),
-            config.cluster().isReadReplica()
-                ? ReplicaIds.newId(new SecureRandom())
-                : identity.memberId(),
+            role.chooseId(identity),
             Version.ETCD,
             Version.ETCD_CLUSTER,
             Version.MOORING,

@@ -93,7 +93,7 @@ final class RegistryComponents {
             HostResolver.ofSystem()); // separate, so that hung lookups never delay peers
     this.credentialCache = credentialCache;
     this.httpMemory = new HttpMemory(opened.ledger);
-    this.taskAssignment = new TaskAssignment(opened.info.memberId(), core.raft()::status);
+    this.taskAssignment = opened.role.taskAssignment(core);
     CheckMeter meter = new CheckMeter();
     MemberSurvey.Cluster cluster =
         new MemberSurvey.Cluster(

@@ -1,16 +1,21 @@
 package io.mooring.member;
 
 import io.mooring.api.internalpb.ClusterDescription;
+import io.mooring.api.internalpb.DirectoryIds;
+import io.mooring.api.storage.MvccEngine;
 import io.mooring.base.Check;
 import io.mooring.base.StartupException;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.BlockingFutures;
+import io.mooring.log.SegmentLog;
+import io.mooring.member.bootstrap.Bootstrap;
 import io.mooring.member.bootstrap.LeaderSearch;
 import io.mooring.member.datadir.DamagedDirectoryException;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.DirectoryFile;
 import io.mooring.member.datadir.EmptyDirectory;
 import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.MemberFolder;
 import io.mooring.member.datadir.OfflineDirectory;
 import io.mooring.member.datadir.Syncs;
@@ -65,14 +70,15 @@ final class ReplicaStartup {
   /**
    * Prepares the data directory and opens the replica.
    *
-   * @param opener opens it; the argument is the leader's description if the directory is empty
+   * @param opener opens it
    * @throws StartupException if the leader rejects the replica, with the reason
    */
-  OpenedMember open(Function<@Nullable ClusterDescription, OpenedMember> opener) {
+  OpenedMember open(Function<Enrollment, OpenedMember> opener) {
     FormatFile stored = MemberFolder.format(root);
     if (stored == null) {
       return startFromNothing(null, opener);
     }
+    stored.checkRole(/* asReplica= */ true, root);
     if (stored.corruptionMarker() != null) {
       return startFromNothing("it is corrupted", opener);
     }
@@ -86,7 +92,7 @@ final class ReplicaStartup {
           "it is from another cluster, or from before a recovery, restore or rollback", opener);
     }
     try {
-      return opener.apply(null);
+      return opener.apply(new ExistingCopy());
     } catch (StartupException e) {
       if (!provesDamage(e) || found.leader() == null || host.closing().getAsBoolean()) {
         throw e;
@@ -118,8 +124,7 @@ final class ReplicaStartup {
    * @param reasonToDiscard null if the directory has no data
    */
   private OpenedMember startFromNothing(
-      @Nullable String reasonToDiscard,
-      Function<@Nullable ClusterDescription, OpenedMember> opener) {
+      @Nullable String reasonToDiscard, Function<Enrollment, OpenedMember> opener) {
     ClusterDescription leader = awaitLeader();
     if (reasonToDiscard != null) {
       OfflineDirectory.discardMember(root);
@@ -127,7 +132,7 @@ final class ReplicaStartup {
     }
     // This removes what an interrupted first startup has left.
     EmptyDirectory.open(root, config.disk().walDir(), Syncs.of(config.disk().syncs())).close();
-    return opener.apply(leader);
+    return opener.apply(new NewCopy(config, leader));
   }
 
   private ClusterDescription awaitLeader() {
@@ -166,5 +171,47 @@ final class ReplicaStartup {
     Promise<Void> elapsed = loops.peer().promise();
     loops.peer().execute(() -> loops.peer().timer(RETRY_DELAY_NS, elapsed::complete));
     BlockingFutures.await(elapsed.future(), "finding the leader");
+  }
+
+  /** Records which history an empty directory copies, before it receives any of it (R38). */
+  private record NewCopy(NodeConfig config, ClusterDescription leader) implements Enrollment {
+    @Override
+    public Bootstrap begin() {
+      return Bootstrap.ofReplica(config, leader);
+    }
+
+    @Override
+    public Result complete(
+        Bootstrap bootstrap,
+        @Nullable Identity owner,
+        DataDirectory directory,
+        SegmentLog log,
+        MvccEngine engine)
+        throws IOException {
+      long own = directory.directoryFile().ids().getOwn();
+      DirectoryIds leaderIds = leader.getReplicaVerdict().getDirectories();
+      DirectoryFile file = new DirectoryFile(leaderIds.toBuilder().setOwn(own).build(), true);
+      directory.store(file);
+      return new Result(bootstrap, file, false);
+    }
+  }
+
+  /** Leaves a directory as it is, because {@link #open} has already checked it. */
+  private final class ExistingCopy implements Enrollment {
+    @Override
+    public Bootstrap begin() {
+      throw DataDirectory.error(root, "was emptied during startup; try again");
+    }
+
+    @Override
+    public Result complete(
+        Bootstrap bootstrap,
+        @Nullable Identity owner,
+        DataDirectory directory,
+        SegmentLog log,
+        MvccEngine engine)
+        throws IOException {
+      return new Result(bootstrap, directory.directoryFile(), false);
+    }
   }
 }

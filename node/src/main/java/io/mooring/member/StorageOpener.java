@@ -1,7 +1,5 @@
 package io.mooring.member;
 
-import io.mooring.api.internalpb.ClusterDescription;
-import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.storage.EngineConfig;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.EngineState;
@@ -20,14 +18,10 @@ import io.mooring.log.RealFileStore;
 import io.mooring.log.SegmentLog;
 import io.mooring.member.bootstrap.AutoBootstrap;
 import io.mooring.member.bootstrap.Bootstrap;
-import io.mooring.member.bootstrap.ClusterProbe;
 import io.mooring.member.bootstrap.CopyCheck;
 import io.mooring.member.bootstrap.EtcdDirectory;
-import io.mooring.member.bootstrap.ForcedCluster;
-import io.mooring.member.bootstrap.RestoreCheck;
 import io.mooring.member.datadir.ConfiguredEngine;
 import io.mooring.member.datadir.DataDirectory;
-import io.mooring.member.datadir.DirectoryFile;
 import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
@@ -36,12 +30,10 @@ import io.mooring.member.datadir.OfflineDirectory;
 import io.mooring.member.datadir.Syncs;
 import io.mooring.member.listeners.InternalListeners;
 import io.mooring.member.listeners.StartupProbes;
-import io.mooring.raft.InitialEntries;
 import io.mooring.raft.Recovery;
 import java.io.IOException;
 import java.security.SecureRandom;
 import java.util.function.Function;
-import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -95,11 +87,6 @@ final class StorageOpener {
    * Opens the data directory, engine and Raft log, and checks that they are consistent. If the
    * configured engine differs from the directory's, the store is converted.
    *
-   * @param discovery finds the other members on first startup, if discovery is configured
-   * @param probe queries the other members on first startup
-   * @param autoBootstrap used instead of {@code discovery} and {@code probe} if
-   *     initial-cluster-state is auto or join
-   * @param replicaLeader the leader's description, for a read replica's first startup
    * @param listenForProbes opens the metrics URLs during a conversion or a long verification
    * @param files the thread that preallocates Raft log segments
    * @param fatal called when the engine fails in the background; also records corruption
@@ -107,47 +94,32 @@ final class StorageOpener {
    *     left open
    */
   static MemberStorage open(
-      NodeConfig initialConfig,
+      NodeConfig config,
       Host host,
-      UnaryOperator<NodeConfig> discovery,
-      ClusterProbe probe,
-      AutoBootstrap autoBootstrap,
-      @Nullable ClusterDescription replicaLeader,
+      Enrollment enrollment,
       Function<StartupProbes, InternalListeners> listenForProbes,
       Loop files,
       MemberFatalHandler fatal) {
-    FormatFile stored = MemberFolder.format(initialConfig.dataDir());
-    EtcdDirectory.check(initialConfig, stored == null);
+    FormatFile stored = MemberFolder.format(config.dataDir());
+    EtcdDirectory.check(config, stored == null);
     Engines engines = Engines.find();
-    MemberMemory memory =
-        MemberMemory.of(initialConfig, host.resources(), engines.configure(initialConfig));
+    MemberMemory memory = MemberMemory.of(config, host.resources(), engines.configure(config));
     ConfiguredEngine configured = memory.engine();
     boolean needsConversion =
         stored != null && !stored.engine().equals(configured.provider().name());
     ConfiguredEngine storedEngine =
         stored != null && needsConversion
             ? MemberMemory.of(
-                    initialConfig,
+                    config,
                     host.resources(),
-                    engines.configureConversionSource(stored.engine(), initialConfig))
+                    engines.configureConversionSource(stored.engine(), config))
                 .engine()
             : configured;
 
     // The identity comes from the settings only on first startup, and from the directory after
     // that.
     Identity owner = stored == null ? null : stored.identity();
-    NodeConfig config = owner == null ? discovery.apply(initialConfig) : initialConfig;
-    Bootstrap bootstrap;
-    if (owner != null) {
-      bootstrap = Bootstrap.forRestart(owner);
-    } else if (replicaLeader != null) {
-      bootstrap = Bootstrap.ofReplica(config, replicaLeader);
-    } else {
-      bootstrap =
-          config.cluster().joinsAutomatically()
-              ? autoBootstrap.begin()
-              : Bootstrap.of(config, probe);
-    }
+    Bootstrap bootstrap = owner == null ? enrollment.begin() : Bootstrap.forRestart(owner);
 
     StorageOpener opener =
         new StorageOpener(config, host, configured, storedEngine, bootstrap.identity(), fatal);
@@ -163,28 +135,15 @@ final class StorageOpener {
       } else {
         store = opener.openUnchanged(listenForProbes, files);
       }
-      boolean forced = false;
-      if (!config.cluster().isReadReplica()) {
-        RestoreCheck.check(config, store.log, store.engine);
-        forced = opener.establishCluster(store, bootstrap, owner);
-        if (owner != null && hasCommittedNothing(store)) {
-          bootstrap =
-              config.cluster().joinsAutomatically()
-                  ? autoBootstrap.resume(owner)
-                  : Bootstrap.rejoin(discovery.apply(config), probe, owner);
-        }
-      }
-      DirectoryFile file =
-          replicaLeader == null
-              ? opener.directory.directoryFile()
-              : opener.adoptHistory(replicaLeader.getReplicaVerdict().getDirectories());
+      Enrollment.Result enrolled =
+          enrollment.complete(bootstrap, owner, opener.directory, store.log, store.engine);
       DirectoryFileWriter directoryFileWriter =
-          new DirectoryFileWriter(opener.directory, file, files);
-      opener.recordStart(directoryFileWriter, forced);
+          new DirectoryFileWriter(opener.directory, enrolled.file(), files);
+      opener.recordStart(directoryFileWriter, enrolled.forced());
       return new MemberStorage(
           host,
           memory,
-          bootstrap,
+          enrolled.bootstrap(),
           opener.directory,
           directoryFileWriter,
           store.log,
@@ -277,39 +236,6 @@ final class StorageOpener {
   static FileStore logFiles(DataDirectory directory, NodeConfig config, Host host)
       throws IOException {
     return host.hooks().logFiles(new RealFileStore(directory.log(), config.disk().syncs()));
-  }
-
-  /**
-   * Writes a new cluster's first entries, or checks that existing data may rejoin its cluster.
-   *
-   * @param owner null on first startup
-   * @return whether this startup forced a new cluster
-   */
-  private boolean establishCluster(Store store, Bootstrap bootstrap, @Nullable Identity owner)
-      throws IOException {
-    boolean forced = false;
-    if (bootstrap.bootstrapEntry() != null) {
-      InitialEntries.bootstrap(store.log, bootstrap.bootstrapEntry());
-    } else if (owner != null) {
-      DirectoryFile file = directory.directoryFile();
-      forced =
-          ForcedCluster.applyAtStartup(
-              config, directory, file.previousStart(), store.log, store.engine);
-      CopyCheck.check(config, owner.memberId(), file, store.log, store.engine);
-    }
-    return forced;
-  }
-
-  /** Records which history a new read replica copies, before it receives any of it (R38). */
-  private DirectoryFile adoptHistory(DirectoryIds leaderIds) throws IOException {
-    long own = directory.directoryFile().ids().getOwn();
-    DirectoryFile file = new DirectoryFile(leaderIds.toBuilder().setOwn(own).build(), true);
-    directory.store(file);
-    return file;
-  }
-
-  private static boolean hasCommittedNothing(Store store) {
-    return store.engine.state().appliedIndex() == 0 && store.log.commitIndex() == 0;
   }
 
   private void recordStart(DirectoryFileWriter directoryFileWriter, boolean forced)

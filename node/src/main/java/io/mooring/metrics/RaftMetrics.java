@@ -1,6 +1,5 @@
 package io.mooring.metrics;
 
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.FailureTolerance;
 import io.mooring.raft.MemberLinks;
@@ -32,15 +31,6 @@ public final class RaftMetrics {
         "etcd_server_is_learner",
         "1 if this member is a learner, otherwise 0.",
         () -> isLearner.getAsBoolean() ? 1 : 0);
-    // A read replica's own disconnection would look like a loss of quorum.
-    if (!ReplicaIds.isReplica(memberId)) {
-      metrics.gauge(
-          "mooring_failure_tolerance",
-          "Number of additional voting members that can fail without loss of quorum, as seen by"
-              + " this member.",
-          () ->
-              FailureTolerance.seenBy(memberId, raft.view().members(), links).toleratedFailures());
-    }
     metrics.counter(
         "etcd_server_leader_changes_seen_total",
         "Total number of leader changes seen.",
@@ -72,5 +62,14 @@ public final class RaftMetrics {
         "etcd_server_read_indexes_failed_total",
         "Total number of read index requests that failed because the leader changed.",
         meter.failedReads::sum);
+  }
+
+  public static void registerFailureTolerance(
+      MetricsRegistrar metrics, long memberId, Consensus raft, MemberLinks links) {
+    metrics.gauge(
+        "mooring_failure_tolerance",
+        "Number of additional voting members that can fail without loss of quorum, as seen by"
+            + " this member.",
+        () -> FailureTolerance.seenBy(memberId, raft.view().members(), links).toleratedFailures());
   }
 }

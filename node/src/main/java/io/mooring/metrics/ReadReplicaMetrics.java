@@ -25,15 +25,21 @@ public final class ReadReplicaMetrics {
     this.replicas = replicas;
   }
 
-  public static void register(
-      MetricsRegistrar metrics, boolean isReplica, Supplier<List<ReplicaStatus>> replicas) {
+  public static void registerOnMember(
+      MetricsRegistrar metrics, Supplier<List<ReplicaStatus>> replicas) {
+    registerRole(metrics, 0);
+    new ReadReplicaMetrics(metrics, replicas).registerReplicas();
+  }
+
+  public static void registerOnReplica(MetricsRegistrar metrics) {
+    registerRole(metrics, 1);
+  }
+
+  private static void registerRole(MetricsRegistrar metrics, int value) {
     metrics.gauge(
         "mooring_is_read_replica",
         "1 if this process is a read replica, and 0 if it is a member.",
-        () -> isReplica ? 1 : 0);
-    if (!isReplica) {
-      new ReadReplicaMetrics(metrics, replicas).registerReplicas();
-    }
+        () -> value);
   }
 
   private void registerReplicas() {

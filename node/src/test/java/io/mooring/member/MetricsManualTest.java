@@ -193,7 +193,7 @@ class MetricsManualTest {
     CorruptionMetrics.register(metrics, () -> 0, () -> Map.of(1L, RepairService.State.STOPPED), 0);
     ReplicaStatus replica =
         ReplicaStatus.newBuilder().setState(ReplicaStatus.State.SERVING).setName("any").build();
-    ReadReplicaMetrics.register(metrics, false, () -> List.of(replica, replica));
+    ReadReplicaMetrics.registerOnMember(metrics, () -> List.of(replica, replica));
     ByteArrayOutputStream page = new ByteArrayOutputStream();
     ExpositionFormats.init()
         .getPrometheusTextFormatWriter()

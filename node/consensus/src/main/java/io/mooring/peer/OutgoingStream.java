@@ -6,7 +6,6 @@ import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.RenewalRequest;
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.eventloop.Loop;
 import io.mooring.peer.PeerGrpc.PeerUnavailableException;
 import io.vertx.core.Future;
@@ -322,10 +321,7 @@ final class OutgoingStream implements FrameChannel.Listener {
       sentDirectoryIds = network.directoryIds();
       frame.setDirectories(sentDirectoryIds);
     }
-    network.events().addToPing(frame);
-    if (ReplicaIds.isReplica(memberId)) {
-      frame.addAllReplicas(network.replicas());
-    }
+    network.addToPing(memberId, frame);
     channel.write(frame.build());
   }
 }

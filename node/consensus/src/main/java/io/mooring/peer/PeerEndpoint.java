@@ -1,26 +1,20 @@
 package io.mooring.peer;
 
-import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerGreeting;
-import io.mooring.api.internalpb.RenewalRequest;
-import io.mooring.api.internalpb.TransferFrame;
-import io.mooring.api.internalpb.TransferResponse;
 import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
 import io.mooring.base.TimeoutPolicy;
 import io.mooring.eventloop.Loop;
-import io.mooring.net.dial.ConnectFailure;
 import io.mooring.net.vertx.NettyChannel;
 import io.mooring.net.vertx.VertxAdapters;
 import io.mooring.peer.PeerMethod.Access;
 import io.netty.channel.Channel;
 import io.vertx.core.Future;
 import io.vertx.core.Handler;
-import io.vertx.core.Promise;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
@@ -28,7 +22,6 @@ import io.vertx.core.http.HttpVersion;
 import io.vertx.grpc.common.GrpcHeaderNames;
 import io.vertx.grpc.server.GrpcServer;
 import io.vertx.grpc.server.GrpcServerRequest;
-import java.net.URI;
 import java.util.Base64;
 import java.util.HashMap;
 import java.util.List;
@@ -36,13 +29,12 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
-import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The server side of the peer transport. It serves other members' gRPC calls on the peer event
  * loop, where the listeners run, and hands Raft connections over to the Raft event loop. A read
- * replica has no listeners, so its calls arrive on the Raft streams, and it fetches its snapshots.
+ * replica uses a {@link ReplicaEndpoint} instead of listeners.
  */
 @SuppressWarnings("FutureReturnValueIgnored") // Netty reports failures through the pipeline
 public final class PeerEndpoint implements Handler<HttpServerRequest> {
@@ -52,7 +44,6 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
   private final PeerNetwork network;
   private final Loop loop;
   private final GrpcServer server;
-  private final PeerWarnings warnings;
 
   /** The handler of each declared method, by name. Any thread may replace one. */
   private final Map<String, PeerMethod.Handler<?, ?>> handlers = new ConcurrentHashMap<>();
@@ -64,7 +55,6 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     this.network = network;
     this.loop = network.peerLoop();
     this.server = network.newServer();
-    this.warnings = new PeerWarnings(loop);
     methods.forEach(this::declare);
     server.callHandler(
         PeerGrpc.serverMethod(PeerGrpc.FETCH), call -> network.snapshotSender().onFetch(call));
@@ -90,63 +80,13 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
     snapshotSink = sink;
   }
 
-  /** Opens the call on which a member sends this read replica a Raft snapshot. Thread-safe. */
-  void fetchSnapshot(long memberId) {
-    loop.execute(() -> {
-      List<URI> urls = network.callUrls(memberId);
-      SnapshotSink sink = snapshotSink;
-      if (urls != null && sink != null) {
-        fetchSnapshot(memberId, urls, sink);
-      }
-    });
+  @Nullable SnapshotSink snapshotSink() {
+    return snapshotSink;
   }
 
-  private void fetchSnapshot(long memberId, List<URI> urls, SnapshotSink sink) {
-    PeerClient client = network.newClient(warnings);
-    client
-        .request(urls, PeerGrpc.clientMethod(PeerGrpc.FETCH))
-        .compose(request -> {
-          request.connection().closeHandler(closed -> client.close());
-          request.exceptionHandler(cause -> {}); // the response reports the failure too
-          request.write(
-              TransferResponse.newBuilder().setGreeting(network.streamGreeting(memberId)).build());
-          TransferCall<TransferFrame, TransferResponse> call = TransferCall.dialed(request);
-          return call.in().onSuccess(in -> new SnapshotReceiver(network, call, in, sink).start());
-        })
-        .onFailure(cause -> {
-          client.close();
-          warnings.warn(
-              "cannot fetch a Raft snapshot from member %s: %s"
-                  .formatted(network.name(memberId), ConnectFailure.reason(cause)));
-        });
-  }
-
-  /**
-   * Handles a call that a member has sent to this read replica on its Raft stream.
-   *
-   * @param tls the stream's session, or null if it does not use TLS
-   * @return completes on the Raft event loop
-   */
-  Future<ByteString> handleFromStream(RenewalRequest request, @Nullable SSLSession tls) {
-    PeerMethod<?, ?> method = methodsByName.get(request.getMethod());
-    boolean isMutualTls = tls != null && network.self().tls().isMutual();
-    if (method == null
-        || !network.self().isReplica()
-        || (method.access() == Access.MUTUAL_TLS && !isMutualTls)) {
-      return Future.failedFuture("not supported");
-    }
-    Promise<ByteString> response = network.raftLoop().promise();
-    loop.execute(() -> handleFromStream(method, request, tls).onComplete(response));
-    return response.future();
-  }
-
-  private <Q extends MessageLite, A extends MessageLite> Future<ByteString> handleFromStream(
-      PeerMethod<Q, A> method, RenewalRequest request, @Nullable SSLSession tls) {
-    PeerMethod.Call call =
-        new PeerMethod.Call(loop.nowNs() + request.getTimeoutNs(), tls, /* isLocal= */ false);
-    return PeerGrpc.parse(method.request(), request.getPayload())
-        .compose(parsed -> handler(method).handle(parsed, call))
-        .map(MessageLite::toByteString);
+  /** Returns the declared method with this name, or null if there is none. */
+  @Nullable PeerMethod<?, ?> method(String name) {
+    return methodsByName.get(name);
   }
 
   /** Returns whether a request to a peer URL is for this endpoint. */
@@ -240,7 +180,7 @@ public final class PeerEndpoint implements Handler<HttpServerRequest> {
   }
 
   @SuppressWarnings("unchecked") // PeerNetwork.serve requires the method's types
-  private <Q extends MessageLite, A extends MessageLite> PeerMethod.Handler<Q, A> handler(
+  <Q extends MessageLite, A extends MessageLite> PeerMethod.Handler<Q, A> handler(
       PeerMethod<Q, A> method) {
     return (PeerMethod.Handler<Q, A>) Check.present(handlers.get(method.name()), "no handler");
   }

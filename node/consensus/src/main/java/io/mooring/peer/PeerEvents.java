@@ -64,7 +64,7 @@ public interface PeerEvents {
     return status;
   }
 
-  /** Delivers the capacity that a peer reported in a ping. */
+  /** Delivers the capacity that another member reported in a ping. */
   default void onCapacityReported(long memberId, MemberCapacity capacity) {}
 
   /** Returns a member's name and ID for log messages. */

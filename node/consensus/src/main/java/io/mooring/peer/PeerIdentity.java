@@ -6,7 +6,6 @@ import io.mooring.api.internalpb.GreetingResponse;
 import io.mooring.api.internalpb.GreetingResponse.Rejection;
 import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.ReplicaCredentials;
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.MemberUrl;
 import io.mooring.base.Version;
 import io.mooring.net.dial.Connector;
@@ -48,10 +47,6 @@ public record PeerIdentity(
 
   public PeerIdentity {
     peerUrls = List.copyOf(peerUrls);
-  }
-
-  boolean isReplica() {
-    return ReplicaIds.isReplica(memberId);
   }
 
   /** Creates the greeting that opens each stream to another member. */

@@ -208,8 +208,8 @@ final class PeerLink implements PeerDialer.Listener, OutgoingStream.Owner {
           urls());
     }
     switchToStream(dialed);
-    if (network.self().isReplica()) {
-      onPingInterval(); // no member will connect back, so don't wait for that
+    if (network.ownUrls().isEmpty()) {
+      onPingInterval(); // no member can connect back, so don't wait for that
     }
   }
 

@@ -84,6 +84,10 @@ public final class PeerNetwork {
   private final Mailbox<List<Message>> outgoing;
   private final PeerWarnings warnings;
   private final PeerEndpoint endpoint;
+
+  /** Null on a member. */
+  private final @Nullable ReplicaEndpoint replicaEndpoint;
+
   private final PeerSessions sessions;
   private final ConnectedReplicas replicas;
 
@@ -153,6 +157,8 @@ public final class PeerNetwork {
         new ConnectedReplicas(raftLoop, config.pingIntervalNs(), sessions::isReceivingFrom);
     this.snapshots = new SnapshotSender(this);
     this.endpoint = new PeerEndpoint(this, methods);
+    this.replicaEndpoint =
+        ReplicaIds.isReplica(self.memberId()) ? new ReplicaEndpoint(this, endpoint) : null;
   }
 
   /** Returns the request handler for the peer listeners, which must run on the peer event loop. */
@@ -477,8 +483,38 @@ public final class PeerNetwork {
     return null;
   }
 
-  void onReplicaPing(ReplicaStatus status) {
-    replicas.onPing(events.onReplicaReported(status));
+  /** Adds what this process reports to the given peer. */
+  void addToPing(long memberId, PeerFrame.Builder ping) {
+    events.addToPing(ping);
+    if (ReplicaIds.isReplica(memberId)) {
+      ping.addAllReplicas(replicas());
+    }
+  }
+
+  /**
+   * Processes an accepted peer's ping. From a read replica, only its own status counts (R35).
+   *
+   * @return the rejection to send to that peer, or null if it remains accepted
+   */
+  @Nullable GreetingResponse onPing(long memberId, PeerFrame ping) {
+    if (ReplicaIds.isReplica(memberId)) {
+      if (ping.getReplicasCount() == 1) {
+        ReplicaStatus status = ping.getReplicas(0).toBuilder().setId(memberId).build();
+        replicas.onPing(events.onReplicaReported(status));
+      }
+      return null;
+    }
+    GreetingResponse rejection =
+        ping.hasDirectories() ? mergeDirectoryIds(memberId, ping.getDirectories()) : null;
+    if (rejection == null && ping.hasCapacity()) {
+      events.onCapacityReported(memberId, ping.getCapacity());
+    }
+    return rejection;
+  }
+
+  /** Returns null unless this process is a read replica. */
+  @Nullable ReplicaEndpoint replicaEndpoint() {
+    return replicaEndpoint;
   }
 
   private void pingIfChanged() {
@@ -626,7 +662,9 @@ public final class PeerNetwork {
   @Nullable List<URI> callUrls(long memberId) {
     // A read replica may need a snapshot from a leader that its member table does not list yet.
     List<URI> registeredUrls =
-        addresses.urls().getOrDefault(memberId, self.isReplica() ? guests.get(memberId) : null);
+        addresses
+            .urls()
+            .getOrDefault(memberId, replicaEndpoint != null ? guests.get(memberId) : null);
     PeerLink link = links.get(memberId);
     if (link == null && isPartitioned.test(memberId)) {
       return null;

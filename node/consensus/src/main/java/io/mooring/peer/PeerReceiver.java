@@ -9,7 +9,6 @@ import io.mooring.api.internalpb.PeerGreeting;
 import io.mooring.api.internalpb.PeerMessage;
 import io.mooring.api.internalpb.RenewalRequest;
 import io.mooring.api.internalpb.RenewalResponse;
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.raft.core.Message;
 import io.vertx.core.Future;
 import java.net.URI;
@@ -209,19 +208,10 @@ final class PeerReceiver implements FrameChannel.Listener {
   private void handlePing(PeerFrame frame) {
     pingReceived = true;
     lastPing = frame;
-    if (ReplicaIds.isReplica(memberId)) {
-      if (frame.getReplicasCount() == 1 && greeted) {
-        network.onReplicaPing(frame.getReplicas(0).toBuilder().setId(memberId).build());
-      }
-    } else if (frame.hasDirectories() && greeted) {
-      GreetingResponse rejection = network.mergeDirectoryIds(memberId, frame.getDirectories());
-      if (rejection != null) {
-        rejectMember(memberId, rejection);
-        return;
-      }
-    }
-    if (frame.hasCapacity() && greeted) {
-      network.events().onCapacityReported(memberId, frame.getCapacity());
+    GreetingResponse rejection = greeted ? network.onPing(memberId, frame) : null;
+    if (rejection != null) {
+      rejectMember(memberId, rejection);
+      return;
     }
     respond(PeerFrame.newBuilder().setPong(frame.getPing()));
   }
@@ -247,23 +237,31 @@ final class PeerReceiver implements FrameChannel.Listener {
       return;
     }
     RenewalResponse.Builder response = RenewalResponse.newBuilder().setId(request.getId());
-    Future<ByteString> handled =
-        request.getMethod().isEmpty()
-            ? network.streamHandler().handle(network.raftLoop(), memberId, request.getPayload())
-            : network.endpoint().handleFromStream(request, channel.tlsSession());
-    handled.onComplete(result -> {
-      if (result.succeeded()) {
-        response.setPayload(result.result());
-      }
-      if (!closed) {
-        respond(PeerFrame.newBuilder().setResponse(response));
-      }
-    });
+    dispatch(request)
+        .onComplete(result -> {
+          if (result.succeeded()) {
+            response.setPayload(result.result());
+          }
+          if (!closed) {
+            respond(PeerFrame.newBuilder().setResponse(response));
+          }
+        });
+  }
+
+  private Future<ByteString> dispatch(RenewalRequest request) {
+    if (request.getMethod().isEmpty()) {
+      return network.streamHandler().handle(network.raftLoop(), memberId, request.getPayload());
+    }
+    ReplicaEndpoint endpoint = network.replicaEndpoint();
+    return endpoint == null
+        ? Future.failedFuture("not supported")
+        : endpoint.handleFromStream(request, channel.tlsSession());
   }
 
   private void handleSnapshotWaiting() {
-    if (admitSender() && network.self().isReplica()) {
-      network.endpoint().fetchSnapshot(memberId);
+    ReplicaEndpoint endpoint = network.replicaEndpoint();
+    if (admitSender() && endpoint != null) {
+      endpoint.fetchSnapshot(memberId);
     }
   }
 

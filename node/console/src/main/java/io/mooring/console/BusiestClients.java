@@ -5,7 +5,6 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ReplicaStatus;
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.eventloop.ClientTraffic;
 import io.mooring.eventloop.ClientTraffic.Client;
 import io.mooring.eventloop.Loop;
@@ -118,7 +117,7 @@ public final class BusiestClients {
   }
 
   /** A member or read replica that is asked for its clients. */
-  private record Source(long id, String name) {}
+  private record Source(long id, String name, String suffix) {}
 
   private final PeerQueries peerQueries;
   private final ClientTraffic traffic;
@@ -163,8 +162,9 @@ public final class BusiestClients {
       CallContext call, Arguments arguments, List<Member> members, List<ReplicaStatus> replicas) {
     List<Source> sources =
         Stream.concat(
-                members.stream().map(it -> new Source(it.getID(), it.getName())),
-                replicas.stream().map(it -> new Source(it.getId(), it.getName())))
+                members.stream().map(it -> new Source(it.getID(), it.getName(), "")),
+                replicas.stream()
+                    .map(it -> new Source(it.getId(), it.getName(), " (read replica)")))
             .toList();
     String sort = arguments.text("sort", "bytes");
     Comparator<Map.Entry<Client, Load>> order = comparatorFor(sort);
@@ -208,11 +208,7 @@ public final class BusiestClients {
           default -> "failed (" + cause.getMessage() + ")";
         };
     String name = source.name.isEmpty() ? Long.toHexString(source.id) : source.name;
-    return JsonObject.of(
-        "member",
-        ReplicaIds.isReplica(source.id) ? name + " (read replica)" : name,
-        "reason",
-        reason);
+    return JsonObject.of("member", name + source.suffix, "reason", reason);
   }
 
   private Future<JsonObject> buildLocalReport(Loop loop, String sort) {

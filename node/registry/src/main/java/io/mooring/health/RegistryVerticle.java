@@ -4,7 +4,6 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.storage.MvccEngine;
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.HealthWarnings;
 import io.mooring.base.OpenFiles;
 import io.mooring.catalogue.Catalogue;
@@ -109,7 +108,7 @@ public final class RegistryVerticle extends VerticleBase {
             prober,
             new MemberSurvey(
                 loop, components.cluster, components.settings, settingsMismatchWarning));
-    if (ReplicaIds.isReplica(components.cluster.memberId())) {
+    if (!components.cluster.assignment().takesJobs()) {
       tasks.reconciler.leaveToMembers();
     }
     tasks.reconciler.start();

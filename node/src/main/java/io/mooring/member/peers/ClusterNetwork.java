@@ -13,7 +13,6 @@ import io.mooring.api.internalpb.PeerFrame;
 import io.mooring.api.internalpb.ReplicaCredentials;
 import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.api.internalpb.ReplicaVerdict;
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
@@ -40,7 +39,6 @@ import io.mooring.peer.PeerMethod;
 import io.mooring.peer.PeerNetwork;
 import io.mooring.peer.SnapshotSink;
 import io.mooring.peer.SnapshotSource;
-import io.mooring.raft.Availability;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
@@ -93,7 +91,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   public record MemberContext(
       NodeConfig config,
       MemberInfo info,
-      long heapBytes,
+      PeerRole role,
       TlsSupport tls,
       List<Member> bootstrapMembers,
       Supplier<View> appliedView,
@@ -124,9 +122,6 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
    */
   private boolean served;
 
-  /** Whether this is a read replica that has opened its client ports. */
-  private volatile boolean hasServed;
-
   private volatile @Nullable InternalListeners listeners;
   private volatile LongSupplier passwordsVersion = () -> 0;
 
@@ -143,22 +138,13 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
         new PeerNetwork(
             raftLoop,
             peerLoop,
-            identity(config, info.clusterId(), info.memberId(), self.tls(), replicaCredentials()),
+            identity(
+                config, info.clusterId(), info.memberId(), self.tls(), self.role().credentials()),
             self.directories(),
             peerConfig(config),
             this,
             PeerMethods.ALL);
     leaderRequests.register(network);
-  }
-
-  private boolean isReplica() {
-    return self.config().cluster().isReadReplica();
-  }
-
-  private @Nullable ReplicaCredentials replicaCredentials() {
-    return isReplica()
-        ? ReplicaAdmission.credentials(self.config().cluster().token(), self.heapBytes())
-        : null;
   }
 
   @Override
@@ -258,26 +244,8 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
   public void addToPing(PeerFrame.Builder ping) {
     ping.setCapacity(self.capacity().ownCapacity())
         .setPasswordsVersion(passwordsVersion.getAsLong());
-    if (isReplica()) {
-      hasServed |= !ping.getClientPortsClosed();
-      ping.addReplicas(ownStatus(!ping.getClientPortsClosed()));
-    }
+    self.role().addToPing(ping, raft());
     self.capacity().recordReplicaCount(otherServingReplicas());
-  }
-
-  private ReplicaStatus ownStatus(boolean serving) {
-    ReplicaStatus.State idle =
-        hasServed ? ReplicaStatus.State.STOPPED : ReplicaStatus.State.STARTING;
-    return ReplicaStatus.newBuilder()
-        .setId(self.info().memberId())
-        .setName(self.config().name())
-        .addAllClientUrls(
-            self.config().urls().advertiseClient().stream().map(URI::toString).toList())
-        .setVersion(Version.MOORING)
-        .setState(serving ? ReplicaStatus.State.SERVING : idle)
-        .setAppliedIndex(self.appliedView().get().appliedIndex())
-        .setStaleNs(Availability.leaderlessForReadsNs(raft()))
-        .build();
   }
 
   private int otherServingReplicas() {
@@ -295,22 +263,14 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
 
   @Override
   public List<ReplicaStatus> replicas() {
-    if (!isReplica()) {
-      return network.replicas();
-    }
-    PeerFrame ping = network.lastPing(raft().status().leaderId());
-    return ping == null || ping.getReplicasCount() == 0
-        ? List.of(ownStatus(hasServed))
-        : ping.getReplicasList();
+    return self.role().replicas(network, raft());
   }
 
   // From other members to Raft.
 
   @Override
   public void onCapacityReported(long memberId, MemberCapacity capacity) {
-    if (!ReplicaIds.isReplica(memberId)) {
-      self.capacity().recordReport(memberId, capacity);
-    }
+    self.capacity().recordReport(memberId, capacity);
   }
 
   /** Thread-safe. */
@@ -415,8 +375,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
 
   /** Sends a peer query for {@code PeerQueries}. Thread-safe. */
   public Future<String> query(Loop caller, long memberId, String query, long timeoutNs) {
-    long via =
-        isReplica() && ReplicaIds.isReplica(memberId) ? raft().status().leaderId() : memberId;
+    long via = self.role().nextHop(memberId, raft());
     return network
         .call(caller, via, PeerMethods.INQUIRE, StringValue.of(query), timeoutNs)
         .map(StringValue::getValue);

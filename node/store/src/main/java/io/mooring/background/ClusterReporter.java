@@ -1,7 +1,6 @@
 package io.mooring.background;
 
 import io.mooring.api.etcdserverpb.Member;
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
 import io.mooring.machine.cluster.MemberNames;
@@ -96,14 +95,16 @@ public final class ClusterReporter extends Periodic {
   /**
    * Logs the current membership and starts reporting changes to it. Called once this member has
    * replayed the earlier changes. Any thread.
+   *
+   * @param role what the log calls this process, such as "member"
    */
-  public void startReportingMembers() {
+  public void startReportingMembers(String role) {
     loop.execute(() -> {
       MemberTable current = consensus.view().members();
       reportedMembers = current;
       LOG.info(
           "this is {} {}; {}: {}",
-          ReplicaIds.isReplica(memberId) ? "read replica" : "member",
+          role,
           names.of(memberId),
           describeVoterCount(current),
           formatMembers(current.list()));

@@ -1,6 +1,5 @@
 package io.mooring.background;
 
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.HealthWarnings;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
@@ -17,8 +16,8 @@ import java.util.stream.Collectors;
 
 /**
  * Raises health warnings for a cluster that works but tolerates fewer failures than its operator
- * expects: a voting member is unreachable, this member is lagging, or a learner has not been
- * promoted. Runs on the background event loop.
+ * expects: a voting member is unreachable, or a learner has not been promoted. Runs on the
+ * background event loop.
  *
  * <p>Start it once this member has replayed the earlier membership changes.
  */
@@ -39,7 +38,6 @@ public final class MembershipWarnings extends Periodic {
   private final MemberNames names;
   private final HealthWarnings.HealthWarning lowTolerance;
   private final HealthWarnings.HealthWarning unpromotedLearner;
-  private final HealthWarnings.HealthWarning laggingMember;
 
   /** When this member first saw each current learner. */
   private final Map<Long, Long> learnerSinceNs = new HashMap<>();
@@ -63,28 +61,13 @@ public final class MembershipWarnings extends Periodic {
     this.names = names;
     this.lowTolerance = warnings.declare("low-tolerance", "Failure tolerance is reduced");
     this.unpromotedLearner = warnings.declare("lasting-learner", "A learner has not been promoted");
-    this.laggingMember =
-        warnings.declare("lagging-member", "This member is lagging behind the leader");
   }
 
   @Override
   protected void tick() {
     MemberTable members = consensus.view().members();
-    if (!ReplicaIds.isReplica(memberId)) { // its connections say nothing about the membership
-      checkTolerance(members, loop.nowNs());
-      checkLearners(members.learners(), loop.nowNs());
-    }
-    checkLag();
-  }
-
-  private void checkLag() {
-    if (consensus.lagNs() == 0) {
-      laggingMember.clear();
-    } else {
-      laggingMember.raise(
-          "Until it catches up, it handles reads as if it had no leader. Check its network"
-              + " connection to the leader, its disk and its CPU.");
-    }
+    checkTolerance(members, loop.nowNs());
+    checkLearners(members.learners(), loop.nowNs());
   }
 
   private void checkTolerance(MemberTable members, long nowNs) {

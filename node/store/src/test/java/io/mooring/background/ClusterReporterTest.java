@@ -75,7 +75,7 @@ class ClusterReporterTest {
 
   private void serve() {
     reporter.start();
-    reporter.startReportingMembers();
+    reporter.startReportingMembers("member");
     world.sim.advance(LeaseWorld.SECOND / 4);
     log.take();
   }
@@ -83,7 +83,7 @@ class ClusterReporterTest {
   @Test
   void aStartLogsTheLeaderAndTheMembers() {
     reporter.start();
-    reporter.startReportingMembers();
+    reporter.startReportingMembers("member");
     world.sim.advance(LeaseWorld.SECOND);
     assertThat(log.take())
         .containsExactlyInAnyOrder(

@@ -1,6 +1,5 @@
 package io.mooring.registry.leader;
 
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.raft.RaftStatus;
 import java.util.Map;
 import java.util.Set;
@@ -23,12 +22,28 @@ public final class TaskAssignment {
 
   private final long memberId;
   private final Supplier<RaftStatus> status;
+  private final boolean takesJobs;
   private final Set<String> offered = ConcurrentHashMap.newKeySet();
   private volatile Map<Long, Set<String>> offeredByOthers = Map.of();
 
   public TaskAssignment(long memberId, Supplier<RaftStatus> status) {
+    this(memberId, status, true);
+  }
+
+  private TaskAssignment(long memberId, Supplier<RaftStatus> status, boolean takesJobs) {
     this.memberId = memberId;
     this.status = status;
+    this.takesJobs = takesJobs;
+  }
+
+  /** Returns an assignment that leaves every job to the members, as a read replica does. */
+  public static TaskAssignment none(Supplier<RaftStatus> status) {
+    return new TaskAssignment(0, status, false);
+  }
+
+  /** Whether this process does any work on behalf of the cluster. */
+  public boolean takesJobs() {
+    return takesJobs;
   }
 
   /** Declares that this member can perform a job. Call this during startup. */
@@ -58,16 +73,13 @@ public final class TaskAssignment {
     RaftStatus raftStatus = status.get();
     boolean responsible =
         raftStatus.leaderId() == memberId || substitutesForLeader(job, raftStatus.leaderId());
-    return responsible ? raftStatus.term() : LeaderTask.NOT_RESPONSIBLE;
+    return takesJobs && responsible ? raftStatus.term() : LeaderTask.NOT_RESPONSIBLE;
   }
 
   private boolean substitutesForLeader(String job, long leaderId) {
     Map<Long, Set<String>> others = offeredByOthers;
     Set<String> leaderOffers = others.get(leaderId);
-    if (leaderOffers == null
-        || leaderOffers.contains(job)
-        || !offered.contains(job)
-        || ReplicaIds.isReplica(memberId)) {
+    if (leaderOffers == null || leaderOffers.contains(job) || !offered.contains(job)) {
       return false;
     }
     return others.entrySet().stream()

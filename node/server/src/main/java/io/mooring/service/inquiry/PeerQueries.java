@@ -4,7 +4,6 @@ import io.mooring.api.error.Code;
 import io.mooring.api.error.EtcdException;
 import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
-import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Access;
@@ -133,7 +132,7 @@ public final class PeerQueries {
         .map(JsonObject::new)
         .compose(request -> {
           long to = request.getLong("to", memberId);
-          if (ReplicaIds.isReplica(to) && !ReplicaIds.isReplica(memberId)) {
+          if (to != memberId) {
             return send(new CallContext(loop, deadlineNs, Credentials.NONE, false), to, request);
           }
           Caller caller =
