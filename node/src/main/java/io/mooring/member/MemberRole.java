@@ -96,7 +96,11 @@ final class MemberRole implements ProcessRole {
   }
 
   @Override
-  public void startMonitors(MemberCore core, StartedComponents components) {}
+  public void startMonitors(MemberCore core, StartedComponents components) {
+    if (!config.dialects().isEmpty()) { // nothing else reports a member's age
+      components.add("saving the age of the data", StateAgeKeeper.start(core));
+    }
+  }
 
   @Override
   public TaskAssignment taskAssignment(MemberCore core) {

@@ -87,6 +87,7 @@ final class ReplicaRole implements ProcessRole {
     ReplicaMonitor monitor = new ReplicaMonitor(core);
     monitor.start();
     components.add("stopping the search for a leader", monitor::stop);
+    components.add("saving the age of the data", StateAgeKeeper.start(core));
   }
 
   @Override

@@ -251,12 +251,9 @@ public final class RegistryAccess {
     return Availability.leaderIdForReads(member.consensus);
   }
 
-  /**
-   * Returns how long this member has been without a leader or how far it lags, whichever is
-   * greater.
-   */
-  public long leaderlessNs() {
-    return Availability.leaderlessForReadsNs(member.consensus);
+  /** See {@link Consensus#stateAgeNs}. */
+  public long stateAgeNs() {
+    return member.consensus.stateAgeNs();
   }
 
   /**

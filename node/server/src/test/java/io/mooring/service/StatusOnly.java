@@ -46,6 +46,11 @@ public final class StatusOnly implements FakeConsensus {
   }
 
   @Override
+  public long stateAgeNs() {
+    return leaderlessNs();
+  }
+
+  @Override
   public long lagNs() {
     return lagNs;
   }

@@ -86,6 +86,12 @@ public enum DataFile {
   /** A corrupt or diverged store while it is being set aside. */
   KEEPING("member/keeping.tmp"),
 
+  /** When the state was last known to be up to date; see {@link StateAgeFile}. */
+  STATE_AGE("member/up-to-date"),
+
+  /** Empty. Exists from a read replica's promotion until its first startup as a member. */
+  PROMOTED("member/PROMOTED"),
+
   /** The instances that left in the hour before the last clean shutdown, if there were any. */
   DEPARTURES("member/departures"),
 

@@ -60,6 +60,7 @@ public final class OfflineDirectory {
         Files.deleteIfExists(DataFile.DIRECTORIES.in(root));
         Files.deleteIfExists(DataFile.DISPUTED.in(root));
         Files.deleteIfExists(DataFile.DEPARTURES.in(root));
+        Files.deleteIfExists(DataFile.STATE_AGE.in(root));
         KnownClusterFile.PEERS.delete(root);
         FileOps.syncDirectory(DataFile.MEMBER.in(root));
         try (LogDirectory log = new LogDirectory(root, null)) {

@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  */
 public interface Consensus extends Proposals {
 
+  /** The {@link #stateAgeNs} of a state that is not known to have ever been up to date. */
+  long UNKNOWN_AGE = Long.MAX_VALUE;
+
   /**
    * Proposes a client's command, and times its stages. If the client abandons the command before it
    * has been appended or forwarded, the command is dropped and the future fails with "request
@@ -87,4 +90,11 @@ public interface Consensus extends Proposals {
    * know the leader. Never blocks.
    */
   long lagNs();
+
+  /**
+   * Returns the time since this member's state was last known to include everything that the leader
+   * had applied, or {@link #UNKNOWN_AGE}. A healthy member checks about once a second. Never
+   * blocks.
+   */
+  long stateAgeNs();
 }

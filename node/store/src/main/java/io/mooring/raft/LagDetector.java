@@ -3,6 +3,7 @@ package io.mooring.raft;
 import io.mooring.base.Limits;
 import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Detects whether this member lags behind the leader. Each ReadIndex response reports the leader's
@@ -13,7 +14,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>A member with a stale state has {@link Limits#LEADERLESS_SECONDS} to catch up, which is also
  * the time allowed for an election. All times come from the Raft event loop's clock, so a test that
- * advances the lease clock causes no lag. Confined to that loop, except for {@link #lagNs}.
+ * advances the lease clock causes no lag. Confined to that loop, unless a method says otherwise.
  */
 final class LagDetector {
 
@@ -51,6 +52,12 @@ final class LagDetector {
 
   private volatile long lagNs;
 
+  /** Like {@link #upToDateAtNs}, which starts at startup, but null until there is evidence. */
+  private volatile @Nullable Long confirmedAtNs;
+
+  /** What an earlier run knew, until the Raft log has been replayed that far. */
+  private @Nullable Sample restored;
+
   LagDetector(DriverConfig config, long nowNs) {
     // A follower may wait up to two election timeouts before it replaces a hung leader.
     this.staleThresholdNs =
@@ -66,6 +73,17 @@ final class LagDetector {
     return lagNs;
   }
 
+  /** See {@link Consensus#stateAgeNs}. Any thread. */
+  long stateAgeNs(long nowNs) {
+    Long atNs = confirmedAtNs;
+    return atNs == null ? Consensus.UNKNOWN_AGE : Math.max(0, nowNs - atNs);
+  }
+
+  /** Records that the state at {@code index} was up to date at a time before this startup. */
+  void restore(long index, long timeNs) {
+    restored = new Sample(index, timeNs);
+  }
+
   /** Records the leader's applied index from its response to a ReadIndex request. */
   void recordLeaderApplied(long index, long requestedNs) {
     boolean due =
@@ -77,6 +95,10 @@ final class LagDetector {
 
   /** Records this member's applied index. */
   void recordApplied(long index) {
+    if (restored != null && restored.leaderAppliedIndex <= index) {
+      confirm(restored.requestedNs);
+      restored = null;
+    }
     while (!samples.isEmpty() && samples.element().leaderAppliedIndex <= index) {
       markUpToDate(samples.remove().requestedNs);
     }
@@ -84,6 +106,7 @@ final class LagDetector {
 
   /** Records that the state includes everything that the leader had applied by {@code timeNs}. */
   void markUpToDate(long timeNs) {
+    confirm(timeNs);
     if (timeNs - upToDateAtNs > 0) {
       upToDateAtNs = timeNs;
       if (catchingUpNs > 0 && tickedAtNs - timeNs < staleThresholdNs) {
@@ -113,6 +136,13 @@ final class LagDetector {
     }
     probedAtNs = nowNs;
     return true;
+  }
+
+  private void confirm(long timeNs) {
+    Long atNs = confirmedAtNs;
+    if (atNs == null || timeNs - atNs > 0) {
+      confirmedAtNs = timeNs;
+    }
   }
 
   private void reset() {

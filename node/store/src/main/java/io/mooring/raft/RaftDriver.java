@@ -387,6 +387,20 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     return lag.lagNs();
   }
 
+  @Override
+  public long stateAgeNs() {
+    return lag.stateAgeNs(loop.nowNs());
+  }
+
+  /** Sets the {@link #stateAgeNs} of the state at an index, as an earlier run saved it. */
+  public void restoreStateAge(long index, long ageNs) {
+    long timeNs = loop.nowNs() - ageNs;
+    loop.execute(() -> {
+      lag.restore(index, timeNs);
+      lag.recordApplied(view().appliedIndex());
+    });
+  }
+
   /**
    * The last index that the core knows to be applied. The {@link #view} may be ahead of it, but a
    * membership change affects quorums only once this index has reached it.

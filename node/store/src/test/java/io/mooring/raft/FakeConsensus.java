@@ -38,6 +38,11 @@ public interface FakeConsensus extends Consensus {
   }
 
   @Override
+  default long stateAgeNs() {
+    return leaderlessNs();
+  }
+
+  @Override
   default long lagNs() {
     return 0;
   }

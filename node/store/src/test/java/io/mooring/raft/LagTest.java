@@ -38,6 +38,29 @@ class LagTest {
     assertThat(lagsWithin(10)).isFalse();
   }
 
+  @Test
+  void anAgeFromAnEarlierRunCountsOnceItsIndexIsApplied() {
+    RaftFixture restarted = new RaftFixture(1);
+    restarted.members = follower.members;
+    restarted.start();
+
+    restarted.driver.restoreStateAge(1_000, 60 * SECOND_NS);
+    restarted.scheduler.runReady();
+    assertThat(restarted.driver.stateAgeNs()).isEqualTo(Consensus.UNKNOWN_AGE);
+
+    restarted.driver.restoreStateAge(restarted.driver.view().appliedIndex(), 60 * SECOND_NS);
+    restarted.scheduler.runReady();
+    assertThat(restarted.driver.stateAgeNs()).isBetween(60 * SECOND_NS, 61 * SECOND_NS);
+  }
+
+  @Test
+  void theAgeGrowsBeforeTheMemberCountsAsLagging() {
+    assertThat(follower.driver.stateAgeNs()).isLessThan(2 * SECOND_NS);
+    follower.machine.stalled = true;
+    assertThat(lagsWithin(6)).isFalse();
+    assertThat(follower.driver.stateAgeNs()).isGreaterThan(5 * SECOND_NS);
+  }
+
   /** Messages keep coming, and the member has applied all that it knows to be committed. */
   @Test
   @Covers("G6")

@@ -98,8 +98,9 @@ public final class ConsulApi implements WebApi {
         pattern,
         exchange -> {
           String node = shared ? ConsulSettings.SHARED_NODE : exchange.callerAddress();
+          String suffix = hasWildcard ? exchange.path("rest") : "";
           ConsulRequest call =
-              new ConsulRequest(exchange, settings, hasWildcard ? exchange.path("rest") : "", node);
+              new ConsulRequest(exchange, settings, suffix, node, registry.stateAgeNs());
           call.checkCommonParameters();
           return needsHostName
               ? callerNode.apply(call).map(call::withNode).compose(handler::serve)

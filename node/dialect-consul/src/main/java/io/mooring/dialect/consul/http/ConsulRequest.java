@@ -21,13 +21,14 @@ import java.util.stream.Stream;
  * @param pathSuffix the decoded remainder of the path after the route: a name, ID or key; may be
  *     empty
  * @param node the name of the caller's node; see {@code CallerNodeResolver}
+ * @param stateAgeNs the age of this member's state when the request arrived
  */
 public record ConsulRequest(
-    Exchange exchange, ConsulSettings settings, String pathSuffix, String node) {
+    Exchange exchange, ConsulSettings settings, String pathSuffix, String node, long stateAgeNs) {
 
   /** Parameters that affect when and how a result is read, but not its content. */
   private static final Set<String> NON_SELECTOR_PARAMETERS =
-      Set.of("index", "wait", "token", "stale", "consistent", "cached", "pretty");
+      Set.of("index", "wait", "token", "stale", "max_stale", "consistent", "cached", "pretty");
 
   /** The {@code wait} that Prometheus sends with every query, including the first. */
   private static final String PROMETHEUS_WAIT = "120000ms";
@@ -36,7 +37,7 @@ public record ConsulRequest(
   void checkCommonParameters() {
     String datacenter = namesAllRegions() ? "" : text("dc");
     settings.requireLocal(datacenter, text("partition"), text("peer"));
-    if (has("stale") && has("consistent")) {
+    if ((maxStaleNs() > 0 || has("stale")) && has("consistent")) {
       throw Exchange.invalid("Cannot specify ?stale with ?consistent, conflicting semantics.");
     }
   }
@@ -105,11 +106,34 @@ public record ConsulRequest(
         : index; // no revision reaches the upper half of the unsigned range
   }
 
+  /** Returns the consistency mode. A state that exceeds {@code ?max_stale} needs the leader. */
   public ReadMode mode() {
-    if (has("stale")) {
+    if (exceedsMaxStale(stateAgeNs)) {
+      return ReadMode.CONSISTENT;
+    }
+    if (has("stale") || maxStaleNs() > 0) {
       return ReadMode.STALE;
     }
     return has("consistent") ? ReadMode.CONSISTENT : ReadMode.DEFAULT;
+  }
+
+  /** Returns whether a state of this age is too old for the client. */
+  boolean exceedsMaxStale(long ageNs) {
+    long limitNs = maxStaleNs();
+    return limitNs > 0 && ageNs > limitNs;
+  }
+
+  /** Parses {@code ?max_stale}, which implies {@code ?stale} if it is positive. */
+  private long maxStaleNs() {
+    String limit = text("max_stale");
+    if (limit.isEmpty()) {
+      return 0;
+    }
+    Long limitNs = Fields.parseDurationNs(limit);
+    if (limitNs == null) {
+      throw Exchange.invalid("Invalid max_stale value");
+    }
+    return limitNs;
   }
 
   public Namespace namespace() {
@@ -137,7 +161,7 @@ public record ConsulRequest(
   }
 
   ConsulRequest withNode(String name) {
-    return new ConsulRequest(exchange, settings, pathSuffix, name);
+    return new ConsulRequest(exchange, settings, pathSuffix, name, stateAgeNs);
   }
 
   /** Returns whether the rest of the path is the name of the caller's node. */

@@ -102,10 +102,10 @@ public final class IndexedReads {
     long index = call.clientIndex();
     long waitNs = waitNs(call);
     if (registry.revisionGaps().contains(index)) { // the client's result is from a lost history
-      return Future.succeededFuture(toReply(first.withIndex(first.revision())));
+      return Future.succeededFuture(toReply(call, first.withIndex(first.revision())));
     }
     if (!blocking.mustWait(index, first)) {
-      return Future.succeededFuture(toReply(first));
+      return Future.succeededFuture(toReply(call, first));
     }
     // The topic key includes the status, because the keys that a source watches may depend on
     // whether anything was found. The key also includes the credentials, because a topic reads with
@@ -123,7 +123,15 @@ public final class IndexedReads {
       throw noMemory;
     }
 
-    return waiter.whenReady().map(this::toReply);
+    return waiter
+        .whenReady()
+        .map(result -> {
+          // A stale query keeps waiting through a partition, during which the state ages.
+          if (registry.leaderId() == 0 && call.exceedsMaxStale(registry.stateAgeNs())) {
+            throw EtcdError.NO_LEADER.exception();
+          }
+          return toReply(call, result);
+        });
   }
 
   private long waitNs(ConsulRequest call) {
@@ -140,13 +148,15 @@ public final class IndexedReads {
    * Adds Consul's index headers. Clients fail without them, even on a 404, and busy-loop if the
    * index is 0.
    */
-  private HttpReply toReply(IndexedResult response) {
-    long leaderlessMs = TimeUnit.NANOSECONDS.toMillis(registry.leaderlessNs());
+  private HttpReply toReply(ConsulRequest call, IndexedResult response) {
+    boolean knowsLeader = registry.leaderId() != 0;
+    // For an unknown age, this is the largest duration, which is also what Consul reports.
+    long ageNs = knowsLeader && call.mode() != ReadMode.STALE ? 0 : registry.stateAgeNs();
     return response
         .toReply()
         .with("X-Consul-Index", Long.toString(Math.max(1, response.index())))
-        .with("X-Consul-KnownLeader", Boolean.toString(registry.leaderId() != 0))
-        .with("X-Consul-LastContact", Long.toString(leaderlessMs));
+        .with("X-Consul-KnownLeader", Boolean.toString(knowsLeader))
+        .with("X-Consul-LastContact", Long.toString(TimeUnit.NANOSECONDS.toMillis(ageNs)));
   }
 
   /** Watches the keys as root, which is safe because each read checks the caller's permissions. */
