@@ -1,6 +1,7 @@
 package io.mooring.client;
 
 import io.mooring.api.etcdserverpb.StatusResponse;
+import io.mooring.api.util.ReplicaIds;
 import java.util.List;
 
 /** The status that one member reports about itself. Immutable. */
@@ -30,6 +31,11 @@ public final class MemberStatus {
   /** Returns whether the member is a learner. */
   public boolean isLearner() {
     return proto.getIsLearner();
+  }
+
+  /** Returns whether the response is from a read replica instead of a member. */
+  public boolean isReadReplica() {
+    return ReplicaIds.isReplica(memberId());
   }
 
   /** Returns the etcd API version that the member implements, such as {@code 3.7.1}. */

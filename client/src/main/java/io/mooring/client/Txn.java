@@ -73,9 +73,16 @@ public final class Txn extends Op<TxnResult> {
   @Override
   Call<?, ?, TxnResult> call() {
     return new Call<>(
-        isReadOnly() ? Rpc.READ_TXN : Rpc.TXN,
+        isSerializable() ? Rpc.SERIALIZABLE_TXN : isReadOnly() ? Rpc.READ_TXN : Rpc.TXN,
         proto(),
         done -> new TxnResult(this, done, done.getHeader().getRevision()));
+  }
+
+  /** Whether it has operations, and all of them are serializable reads, which need no leader. */
+  private boolean isSerializable() {
+    return !(success.isEmpty() && failure.isEmpty())
+        && Stream.concat(success.stream(), failure.stream())
+            .allMatch(op -> op instanceof Get get && get.proto.getSerializable());
   }
 
   @Override

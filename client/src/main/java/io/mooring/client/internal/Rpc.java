@@ -230,6 +230,9 @@ public final class Rpc<Q extends MessageLite, R extends MessageLite> {
   /** A read-only transaction. */
   public static final Rpc<TxnRequest, TxnResponse> READ_TXN = TXN.as(Kind.READ);
 
+  /** A transaction that consists of serializable reads. */
+  public static final Rpc<TxnRequest, TxnResponse> SERIALIZABLE_TXN = TXN.as(Kind.LOCAL);
+
   /**
    * The stream used by {@link WatchMultiplexer}. It has no response size limit, because an
    * oversized response could not be attributed to its watch and would end all watches. Instead,

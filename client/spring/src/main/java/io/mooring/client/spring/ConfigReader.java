@@ -1,17 +1,20 @@
 package io.mooring.client.spring;
 
-import io.mooring.client.BlockingClient;
 import io.mooring.client.Get;
+import io.mooring.client.GetResult;
 import io.mooring.client.KeyValue;
 import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
+import io.mooring.client.TxnResult;
+import io.mooring.client.spring.ConfigSnapshot.Store;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.commons.logging.Log;
 import org.jspecify.annotations.Nullable;
@@ -40,6 +43,9 @@ final class ConfigReader implements ConfigImport.Reader {
   private ConfigSnapshot snapshot = ConfigSnapshot.EMPTY;
   private boolean optional = true;
 
+  /** Whether a read has found a partitioned replica, after which no read waits for a leader. */
+  private boolean partitioned;
+
   ConfigReader(Function<ConfigImport.Request, ConfigSettings> findSettings) {
     this.findSettings = findSettings;
   }
@@ -60,17 +66,38 @@ final class ConfigReader implements ConfigImport.Reader {
 
     MooringProperties properties = settings.properties();
     try (MooringClient client = properties.newClient(null)) {
+      Store store = gets -> readAtStartup(client, properties, gets);
       try {
-        ConfigSnapshot read = ConfigSnapshot.read(client.blocking(), layout, paths, snapshot);
+        ConfigSnapshot read = ConfigSnapshot.read(store, layout, paths, snapshot);
+        if (partitioned) {
+          request
+              .log()
+              .warn(
+                  "The Mooring read replica has no leader; starting with its last known"
+                      + " configuration, which may be stale");
+        }
         report(read, layout, properties, request.log());
         snapshot = snapshot.merge(read);
       } catch (MooringException e) {
         boolean denied = e.reason() == Reason.PERMISSION_DENIED;
-        warnOrThrow(
-            e, denied ? findDeniedPaths(client.blocking(), paths) : paths, properties, request);
+        warnOrThrow(e, denied ? findDeniedPaths(store, paths) : paths, properties, request);
       }
     }
     return snapshot.select(layout, request.name());
+  }
+
+  /** Reads the current data, or else the last known data of a {@link PartitionedReplica}. */
+  private List<GetResult> readAtStartup(
+      MooringClient client, MooringProperties properties, List<Get> gets) {
+    if (!partitioned) {
+      CompletableFuture<TxnResult> current = client.execute(Store.transaction(gets));
+      partitioned = PartitionedReplica.blocks(current, client, properties);
+      if (!partitioned) {
+        return Store.results(gets, current);
+      }
+      current.cancel(false);
+    }
+    return Store.of(client).read(gets.stream().map(Get::serializable).toList());
   }
 
   /** Returns the import settings, or null if the application has no Mooring import. */
@@ -133,11 +160,11 @@ final class ConfigReader implements ConfigImport.Reader {
    * Finds the denied paths by reading each one separately, because a rejected transaction does not
    * say which read was denied.
    */
-  private static List<String> findDeniedPaths(BlockingClient store, List<String> paths) {
+  private static List<String> findDeniedPaths(Store store, List<String> paths) {
     List<String> denied = new ArrayList<>();
     for (String path : paths) {
       try {
-        var _ = store.execute(Get.prefix(path).countOnly());
+        var _ = store.read(List.of(Get.prefix(path).countOnly()));
       } catch (MooringException e) {
         if (e.reason() != Reason.PERMISSION_DENIED) {
           return paths;

@@ -117,7 +117,7 @@ final class ConfigReload implements SmartInitializingSingleton {
 
   private ConfigSnapshot read() {
     return ConfigSnapshot.read(
-        client.blocking(), imported.layout(), imported.directories(), applied);
+        ConfigSnapshot.Store.of(client), imported.layout(), imported.directories(), applied);
   }
 
   private Set<String> reload(ConfigSnapshot next, boolean refreshAll) {

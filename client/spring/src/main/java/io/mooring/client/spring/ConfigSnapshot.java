@@ -3,18 +3,24 @@ package io.mooring.client.spring;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Bytes;
 import io.mooring.client.Get;
+import io.mooring.client.GetResult;
+import io.mooring.client.KeyRange;
 import io.mooring.client.KeyValue;
+import io.mooring.client.MooringClient;
+import io.mooring.client.MooringException;
 import io.mooring.client.Txn;
 import io.mooring.client.TxnResult;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -42,6 +48,27 @@ record ConfigSnapshot(
     }
   }
 
+  /** Executes a snapshot's reads, and blocks. */
+  @FunctionalInterface
+  interface Store {
+    /** Executes the reads in one transaction, and returns their results in the same order. */
+    List<GetResult> read(List<Get> gets);
+
+    /** Returns a store that executes each read as it is given. */
+    static Store of(MooringClient client) {
+      return gets -> results(gets, client.execute(transaction(gets)));
+    }
+
+    static Txn transaction(List<Get> gets) {
+      return Txn.of(gets.toArray(Get[]::new));
+    }
+
+    static List<GetResult> results(List<Get> gets, CompletableFuture<TxnResult> call) {
+      TxnResult done = BlockingClient.await(call);
+      return gets.stream().map(done::result).toList();
+    }
+  }
+
   /**
    * Reads the directories in one transaction.
    *
@@ -49,22 +76,17 @@ record ConfigSnapshot(
    *     compacted
    */
   static ConfigSnapshot read(
-      BlockingClient store,
-      ConfigLayout layout,
-      Collection<String> paths,
-      ConfigSnapshot previous) {
-    Map<String, Get> gets = new LinkedHashMap<>();
-    paths.forEach(path -> gets.put(path, Get.prefix(path)));
-    TxnResult result = store.execute(Txn.of(gets.values().toArray(Get[]::new)));
+      Store store, ConfigLayout layout, Collection<String> paths, ConfigSnapshot previous) {
+    List<GetResult> results = store.read(paths.stream().map(Get::prefix).toList());
+    Iterator<GetResult> inOrder = results.iterator();
 
     Map<String, List<KeyValue>> directories = new LinkedHashMap<>();
     List<Malformed> malformed = new ArrayList<>();
-    gets.forEach((path, get) -> {
+    for (String path : paths) {
       List<KeyValue> usable = new ArrayList<>();
-      for (KeyValue keyValue : layout.select(result.result(get).keyValues())) {
+      for (KeyValue keyValue : layout.select(inOrder.next().keyValues())) {
         String parseError = parseErrorOf(keyValue);
-        KeyValue version =
-            parseError == null ? keyValue : lastGood(store, keyValue.key(), previous);
+        KeyValue version = parseError == null ? keyValue : lastGood(store, keyValue, previous);
         if (parseError != null) {
           malformed.add(new Malformed(parseError, version));
         }
@@ -73,8 +95,8 @@ record ConfigSnapshot(
         }
       }
       directories.put(path, usable);
-    });
-    return new ConfigSnapshot(result.revision(), directories, malformed);
+    }
+    return new ConfigSnapshot(results.getFirst().revision(), directories, malformed);
   }
 
   private static @Nullable String parseErrorOf(KeyValue keyValue) {
@@ -93,11 +115,35 @@ record ConfigSnapshot(
    * previous}, so that running and newly started instances choose the same version.
    */
   private static @Nullable KeyValue lastGood(
-      BlockingClient store, Bytes key, ConfigSnapshot previous) {
-    return Stream.concat(store.history(key, MAX_HISTORY_VERSIONS).stream(), previous.keys())
-        .filter(version -> version.key().equals(key) && parseErrorOf(version) == null)
+      Store store, KeyValue malformed, ConfigSnapshot previous) {
+    KeyValue earlier = earlierVersion(store, malformed);
+    for (int searched = 2; earlier != null && searched <= MAX_HISTORY_VERSIONS; searched++) {
+      if (parseErrorOf(earlier) == null) {
+        return earlier;
+      }
+      earlier = earlierVersion(store, earlier);
+    }
+    return previous
+        .keys()
+        .filter(version -> version.key().equals(malformed.key()) && parseErrorOf(version) == null)
         .findFirst()
         .orElse(null);
+  }
+
+  /** Returns the version before the given one, or null if there is none or it was compacted. */
+  private static @Nullable KeyValue earlierVersion(Store store, KeyValue version) {
+    if (version.version() == 1) {
+      return null;
+    }
+    Get get = Get.of(KeyRange.key(version.key())).atRevision(version.modRevision() - 1);
+    try {
+      return store.read(List.of(get)).getFirst().first().orElse(null);
+    } catch (MooringException e) {
+      if (e.reason() == MooringException.Reason.COMPACTED) {
+        return null;
+      }
+      throw e;
+    }
   }
 
   /** Merges the directories of two snapshots. The result has the older revision. */

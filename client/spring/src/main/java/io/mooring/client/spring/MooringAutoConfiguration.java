@@ -161,7 +161,7 @@ public final class MooringAutoConfiguration {
     @Fallback
     MooringServiceRegistry mooringServiceRegistry(
         MooringClient client, MooringProperties properties) {
-      return new MooringServiceRegistry(client.registry(), properties);
+      return new MooringServiceRegistry(client, properties);
     }
 
     @Bean

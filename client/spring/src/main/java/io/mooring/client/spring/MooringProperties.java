@@ -71,7 +71,8 @@ record MooringProperties(
   /**
    * @param enabled Whether to register this application.
    * @param failFast Whether startup fails if the application cannot register. If false, the
-   *     application starts and keeps retrying in the background.
+   *     application starts and keeps retrying in the background, as it always does with a
+   *     partitioned read replica.
    * @param readinessInterval Interval between checks of the Actuator "readiness" health group. Set
    *     to 0 to disable.
    * @param name Service name. Defaults to spring.application.name.

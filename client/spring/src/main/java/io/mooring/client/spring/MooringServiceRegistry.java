@@ -3,6 +3,7 @@ package io.mooring.client.spring;
 import static io.mooring.client.BlockingClient.await;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.mooring.client.MooringClient;
 import io.mooring.client.MooringException;
 import io.mooring.client.MooringException.Reason;
 import io.mooring.client.Registry;
@@ -48,14 +49,16 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
           "DRAINED", Status.DRAINED,
           "OUT_OF_SERVICE", Status.DRAINED);
 
+  private final MooringClient client;
   private final Registry registry;
   private final MooringProperties properties;
   private final ScheduledExecutorService retries = Threads.scheduler("mooring-registration");
   private final Map<String, Entry> entries = new HashMap<>();
   private Status readiness = Status.STARTING;
 
-  MooringServiceRegistry(Registry registry, MooringProperties properties) {
-    this.registry = registry;
+  MooringServiceRegistry(MooringClient client, MooringProperties properties) {
+    this.client = client;
+    this.registry = client.registry();
     this.properties = properties;
   }
 
@@ -67,7 +70,8 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
 
   /**
    * Registers an instance and then runs {@code whenStored}. With fail-fast enabled, the callback
-   * runs before this method returns; otherwise it runs later, on another thread.
+   * runs before this method returns. Without it, or if the client is connected to a {@link
+   * PartitionedReplica}, the callback runs later, on another thread.
    */
   void register(Registration registration, Runnable whenStored) {
     ServiceInstance instance = toInstance(registration);
@@ -77,12 +81,22 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
       entry.instance = instance;
       entry.followsReadiness = registration instanceof OwnRegistration;
     }
+    CompletableFuture<Void> attempt = store(entry);
     if (!properties.registration().failFast()) {
-      registerWithRetry(entry, whenStored);
+      retryOnFailure(attempt, entry, whenStored);
       return;
     }
     try {
-      await(store(entry));
+      if (PartitionedReplica.blocks(attempt, client, properties)) {
+        LOG.log(
+            Level.WARNING,
+            "The Mooring read replica has no leader; registering "
+                + entry.key
+                + " once it has one");
+        retryOnFailure(attempt, entry, whenStored);
+        return;
+      }
+      await(attempt);
     } catch (MooringException e) {
       synchronized (this) {
         if (entry.stored == null) {
@@ -193,31 +207,30 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
             keys.stream().map(this::remove).toArray(CompletableFuture<?>[]::new)));
   }
 
-  private void registerWithRetry(Entry entry, Runnable whenStored) {
+  private void retryOnFailure(CompletableFuture<Void> attempt, Entry entry, Runnable whenStored) {
     var _ =
-        store(entry)
-            .whenCompleteAsync(
-                (stored, failure) -> {
-                  if (!isCurrent(entry)) {
-                    return;
-                  }
-                  if (failure != null) {
-                    String cause = explain(failure, entry.service);
-                    LOG.log(Level.WARNING, "Cannot register in Mooring yet: " + cause);
-                    var _ =
-                        retries.schedule(
-                            () -> registerWithRetry(entry, whenStored),
-                            RETRY_DELAY_S,
-                            TimeUnit.SECONDS);
-                    return;
-                  }
-                  try {
-                    whenStored.run();
-                  } catch (RuntimeException e) {
-                    LOG.log(Level.WARNING, "A registration listener failed", e);
-                  }
-                },
-                retries);
+        attempt.whenCompleteAsync(
+            (stored, failure) -> {
+              if (!isCurrent(entry)) {
+                return;
+              }
+              if (failure != null) {
+                String cause = explain(failure, entry.service);
+                LOG.log(Level.WARNING, "Cannot register in Mooring yet: " + cause);
+                var _ =
+                    retries.schedule(
+                        () -> retryOnFailure(store(entry), entry, whenStored),
+                        RETRY_DELAY_S,
+                        TimeUnit.SECONDS);
+                return;
+              }
+              try {
+                whenStored.run();
+              } catch (RuntimeException e) {
+                LOG.log(Level.WARNING, "A registration listener failed", e);
+              }
+            },
+            retries);
   }
 
   /** Explains why a service could not be registered, and how to fix it. */
