@@ -65,6 +65,9 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     CompactionSampleFile samples =
         new CompactionSampleFile(
             directory.revisionSamples(), directory::replace, core.opened.readers);
+    if (directory.clearPromotionMarker()) {
+      core.store().outages().skipStartupGracePeriod();
+    }
     List<Dependents.Format> dialects = Dialect.formats(); // scans the class path
     return new LeaseVerticle<>(
         core.opened.fatal,

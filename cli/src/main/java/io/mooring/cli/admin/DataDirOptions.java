@@ -25,7 +25,12 @@ final class DataDirOptions {
   private @Nullable String dataDir;
 
   NodeConfig readConfig(Invocation invocation) {
-    Map<String, String> flags = new HashMap<>();
+    return readConfig(invocation, Map.of());
+  }
+
+  /** Reads the configuration, with additional flags that take precedence. */
+  NodeConfig readConfig(Invocation invocation, Map<String, String> overrides) {
+    Map<String, String> flags = new HashMap<>(overrides);
     if (configFile != null) {
       flags.put("config-file", configFile);
     }

@@ -5,6 +5,7 @@ import io.mooring.api.etcdserverpb.AuthenticateRequest;
 import io.mooring.api.etcdserverpb.AuthenticateResponse;
 import io.mooring.api.etcdserverpb.MemberListRequest;
 import io.mooring.api.etcdserverpb.MemberListResponse;
+import io.mooring.api.util.PromotedIds;
 import io.mooring.api.util.ReplicaIds;
 import io.vertx.core.Future;
 import java.io.IOException;
@@ -35,7 +36,9 @@ import org.jspecify.annotations.Nullable;
  * <p>The client stays with the cluster that it first reached. An endpoint may lead to a different
  * cluster by mistake, but also after a restore, which changes the cluster ID. A configured endpoint
  * of a different cluster is therefore accepted only when every known member is {@linkplain
- * Member#isGone gone}, and that cluster has {@linkplain ClusterIdentity taken their place}.
+ * Member#isGone gone}, and that cluster has {@linkplain ClusterIdentity taken their place}. A
+ * {@linkplain PromotedIds promoted read replica} is accepted immediately, and the cluster that it
+ * replaced never is again.
  */
 final class ConnectionManager {
 
@@ -441,13 +444,17 @@ final class ConnectionManager {
                 ? Future.succeededFuture()
                 : Future.failedFuture(identified.cause());
           }
-          if (!isDifferentCluster(opened)) {
+          if (!isDifferentCluster(opened)
+              || (member.configured && PromotedIds.replaces(opened.clusterId(), cluster.id()))) {
             return Future.succeededFuture();
           }
           // Restart the backoff, so that a restored cluster is accepted quickly.
           member.failures = member.clusterIdMismatches++;
           if (member.clusterIdMismatches == 1) {
             member.lastFailure = null; // so that the new cause is logged
+          }
+          if (PromotedIds.replaces(cluster.id(), opened.clusterId())) {
+            return rejectCluster(opened, ", which a promoted read replica has replaced");
           }
           if (!member.configured || !members.stream().allMatch(Member::isGone)) {
             return rejectCluster(opened, "");

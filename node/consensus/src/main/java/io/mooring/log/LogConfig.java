@@ -1,5 +1,7 @@
 package io.mooring.log;
 
+import io.mooring.api.util.PromotedIds;
+import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
 import java.util.function.LongSupplier;
 
@@ -37,6 +39,15 @@ public record LogConfig(
   /** Returns settings with the production segment sizes. */
   public static LogConfig of(long clusterId, long memberId, LongSupplier segmentIds) {
     return new LogConfig(clusterId, memberId, SEGMENT_BYTES, MEBIBYTE, segmentIds);
+  }
+
+  /** Whether a segment is this member's. A promoted read replica continues its own log. */
+  boolean owns(Segment segment) {
+    long writerId = segment.memberId();
+    return (segment.clusterId() == clusterId && writerId == memberId)
+        || (ReplicaIds.isReplica(writerId)
+            && PromotedIds.clusterId(segment.clusterId(), writerId) == clusterId
+            && PromotedIds.memberId(writerId) == memberId);
   }
 
   /** Returns a copy with the given segment size, and the first segment capped at 1/16 of it. */

@@ -244,7 +244,7 @@ final class LogOpener {
   }
 
   private void checkOwner(String name, Segment segment) {
-    if (segment.clusterId() != config.clusterId() || segment.memberId() != config.memberId()) {
+    if (!config.owns(segment)) {
       throw new LogException(
           String.format(
               Locale.ROOT,

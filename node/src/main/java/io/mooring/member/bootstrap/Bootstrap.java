@@ -102,7 +102,7 @@ public record Bootstrap(Identity identity, List<Member> members, @Nullable Comma
     }
   }
 
-  private static boolean isLocal(List<URI> urls) {
+  static boolean isLocal(List<URI> urls) {
     return urls.stream()
         .map(MemberUrl::host)
         .anyMatch(host -> host.equals("localhost") || host.startsWith("127."));

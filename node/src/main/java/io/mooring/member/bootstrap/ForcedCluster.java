@@ -103,7 +103,6 @@ public final class ForcedCluster {
       List<String> peerUrls,
       long revision)
       throws IOException {
-    directory.format().checkRole(false, directory.root());
     DirectoryFile ids = directory.directoryFile();
     directory.store(ids.withIds(DirectoryGuard.withRecovery(ids.ids(), new SecureRandom())));
     Identity identity = directory.format().identity();

@@ -4,16 +4,21 @@ import io.mooring.api.internalpb.ClusterDescription;
 import io.mooring.api.internalpb.DescribeCluster;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.ReplicaCredentials;
+import io.mooring.api.util.PromotedIds;
 import io.mooring.config.NodeConfig;
 import io.mooring.eventloop.VertxLoop;
+import io.mooring.member.datadir.FormatFile;
+import io.mooring.member.datadir.MemberFolder;
 import io.mooring.net.dial.ConnectFailure;
 import io.mooring.net.tls.TlsSupport;
 import io.mooring.peer.DirectoryGuard;
 import io.mooring.peer.JoiningMemberNetwork;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -25,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Finds the leader for a read replica. It asks the members in {@code initial-cluster}, and then any
  * others that those know. Only a leader's description counts, because a member that was left behind
- * by a recovery or a restore describes a cluster that no longer exists.
+ * by a recovery or a restore describes a cluster that no longer exists. Members of a cluster that a
+ * {@linkplain PromotedIds promotion} has replaced are ignored, even if they have a leader again.
  */
 public final class LeaderSearch {
   private static final long TIMEOUT_NS = TimeUnit.SECONDS.toNanos(2);
@@ -34,6 +40,9 @@ public final class LeaderSearch {
   private final TlsSupport tls;
   private final DescribeCluster request;
   private final List<String> initialUrls;
+
+  /** The data directory's cluster, and all that have responded. Confined to the event loop. */
+  private final Set<Long> knownClusterIds = new HashSet<>();
 
   /**
    * The outcome of one search.
@@ -70,6 +79,10 @@ public final class LeaderSearch {
     this.request = DescribeCluster.newBuilder().setReplica(credentials).build();
     this.initialUrls =
         AutoBootstrap.initialMembers(config).values().stream().flatMap(List::stream).toList();
+    FormatFile stored = MemberFolder.format(config.dataDir());
+    if (stored != null) {
+      knownClusterIds.add(stored.identity().clusterId());
+    }
   }
 
   /**
@@ -96,8 +109,30 @@ public final class LeaderSearch {
 
   private Future<List<ClusterDescription>> describe(
       JoiningMemberNetwork network, Set<String> urls, Map<String, String> failures) {
-    return network.describeAll(
-        urls, request, TIMEOUT_NS, (url, cause) -> failures.put(url, ConnectFailure.reason(cause)));
+    return network
+        .describeAll(
+            urls,
+            request,
+            TIMEOUT_NS,
+            (url, cause) -> failures.put(url, ConnectFailure.reason(cause)))
+        .map(descriptions -> withoutReplaced(descriptions, failures));
+  }
+
+  private List<ClusterDescription> withoutReplaced(
+      List<ClusterDescription> descriptions, Map<String, String> failures) {
+    descriptions.forEach(it -> knownClusterIds.add(it.getClusterId()));
+    List<ClusterDescription> current = new ArrayList<>();
+    for (ClusterDescription description : descriptions) {
+      long clusterId = description.getClusterId();
+      if (knownClusterIds.stream().anyMatch(known -> PromotedIds.replaces(known, clusterId))) {
+        failures.put(
+            "cluster " + Long.toHexString(clusterId),
+            "replaced by a promoted read replica; remove its members from initial-cluster");
+      } else {
+        current.add(description);
+      }
+    }
+    return current;
   }
 
   private Future<List<ClusterDescription>> askOtherMembers(

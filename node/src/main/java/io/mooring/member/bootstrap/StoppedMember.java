@@ -27,7 +27,9 @@ import io.mooring.member.datadir.Engines;
 import io.mooring.member.datadir.FormatFile;
 import io.mooring.member.datadir.Identity;
 import io.mooring.member.datadir.MemberFolder;
+import io.mooring.member.datadir.StateAgeFile;
 import io.mooring.membership.CopyDecision.Location;
+import io.mooring.peer.PeerAddresses;
 import io.mooring.raft.LogPreview;
 import io.mooring.raft.Recovery;
 import io.mooring.raft.core.EntryId;
@@ -35,17 +37,18 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.time.Instant;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data directory of a stopped member, for {@code mooring recover} and {@code mooring verify}.
- * Opening it verifies the store. The directory's existing engine and Raft log location are used
- * regardless of the settings; {@code wal-dir} matters only if the log has moved. The directory
- * stays locked until {@link #close}. Only {@link #recover} and {@link #clearDisprovedMarker} modify
- * files. Not thread-safe; all methods block.
+ * The data directory of a stopped member or read replica, for {@code mooring recover} and {@code
+ * mooring verify}. Opening it verifies the store. The directory's existing engine and Raft log
+ * location are used regardless of the settings; {@code wal-dir} matters only if the log has moved.
+ * The directory stays locked until {@link #close}. Only {@link #recover} and {@link
+ * #clearDisprovedMarker} modify files. Not thread-safe; all methods block.
  */
 public final class StoppedMember implements AutoCloseable {
 
@@ -68,6 +71,8 @@ public final class StoppedMember implements AutoCloseable {
    * @param last the last entry in its Raft log
    * @param revision the store's revision after that entry
    * @param others the members that a recovery would remove
+   * @param peerUrls the URLs that a recovery gives it, unless the member table lists it
+   * @param upToDateAt when its data was last known to be up to date; null if that is unknown
    */
   public record Survivor(
       Path directory,
@@ -75,7 +80,21 @@ public final class StoppedMember implements AutoCloseable {
       String name,
       EntryId last,
       long revision,
-      List<Member> others) {}
+      List<Member> others,
+      List<String> peerUrls,
+      @Nullable Instant upToDateAt) {
+
+    /** Whether a promotion would give it only loopback URLs, although the members had others. */
+    public boolean needsPeerUrls() {
+      return identity.isReplica()
+          && isLocal(peerUrls)
+          && others.stream().anyMatch(member -> !isLocal(member.getPeerURLsList()));
+    }
+
+    private static boolean isLocal(List<String> urls) {
+      return Bootstrap.isLocal(PeerAddresses.parseReachable(urls));
+    }
+  }
 
   private enum Purpose {
     RECOVER,
@@ -192,7 +211,7 @@ public final class StoppedMember implements AutoCloseable {
   }
 
   /**
-   * Durably turns the member into a single-member cluster.
+   * Durably turns the member or read replica into a single-member cluster.
    *
    * @param revision the revision at which the store resumes
    * @throws StartupException if the directory cannot be written
@@ -228,8 +247,10 @@ public final class StoppedMember implements AutoCloseable {
     if (file.joining()) { // do this first, because a joining member may discard its data
       directory.store(file.withJoinCompleted());
     }
-    Location location = file.location() != null ? file.location() : CopyCheck.location(config);
-    ForcedCluster.force(directory, log, survivor.others, location.peerUrls(), revision);
+    if (survivor.identity.isReplica()) {
+      directory.promoteReplica();
+    }
+    ForcedCluster.force(directory, log, survivor.others, survivor.peerUrls, revision);
     checkNoFailure();
     // This must come last. Until the new cluster is forced, any votes that the member has forgotten
     // still matter.
@@ -279,19 +300,40 @@ public final class StoppedMember implements AutoCloseable {
   }
 
   private Survivor describe(Purpose purpose, EntryId last, LogPreview state) throws IOException {
+    Identity identity = directory.format().identity();
+    if (identity.isReplica() && purpose == Purpose.RECOVER) {
+      DirectoryFile file = DirectoryFile.read(directory.root());
+      if (file == null || file.joining()) {
+        throw DataDirectory.error(
+            directory.root(),
+            "this read replica never caught up, so its data is incomplete; use another replica's"
+                + " data directory or a backup");
+      }
+    }
     if (last.index() == 0 && purpose == Purpose.RECOVER) {
       throw DataDirectory.error(
           directory.root(),
           "this member joined a cluster but never received its data; use another member's data"
               + " directory or a backup");
     }
-    Identity identity = directory.format().identity();
     Location recorded = directory.previousLocation();
     Member listed = state.members().get(identity.memberId());
     String name = recorded != null ? recorded.name() : listed != null ? listed.getName() : "";
     List<Member> others =
         state.members().list().stream().filter(it -> it.getID() != identity.memberId()).toList();
-    return new Survivor(directory.root(), identity, name, last, state.revision(), others);
+    // A read replica records no peer URLs.
+    Location location =
+        recorded == null || recorded.peerUrls().isEmpty() ? CopyCheck.location(config) : recorded;
+    StateAgeFile age = StateAgeFile.read(directory.root());
+    return new Survivor(
+        directory.root(),
+        identity,
+        name,
+        last,
+        state.revision(),
+        others,
+        location.peerUrls(),
+        age == null || age.index() > last.index() ? null : Instant.ofEpochMilli(age.unixMs()));
   }
 
   private void checkNoFailure() throws IOException {

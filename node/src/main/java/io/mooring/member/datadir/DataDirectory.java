@@ -300,6 +300,26 @@ public final class DataDirectory implements AutoCloseable {
   }
 
   /**
+   * Turns a read replica's directory into that of a member of a new cluster. Renaming member/FORMAT
+   * is the commit point. The member table still lists only the old members, which reject the new
+   * cluster ID, so the member can do nothing until it is recovered like any other. Blocks.
+   */
+  public void promoteReplica() throws IOException {
+    syncs.replace(DataFile.PROMOTED.in(root), new byte[0]);
+    FormatFile promoted =
+        FormatFile.of(format.engine(), format.engineFormat(), format.identity().promoted())
+            .withCorruptionMarker(format.corruptionMarker());
+    promoted.write(DataFile.FORMAT.in(root), syncs);
+    format = promoted;
+    updateFormatFiles();
+  }
+
+  /** Returns whether this is the first startup since {@link #promoteReplica}, only once. Blocks. */
+  public boolean clearPromotionMarker() {
+    return DataFile.PROMOTED.in(root).toFile().delete();
+  }
+
+  /**
    * Durably marks the member as corrupt, unless its existing marker is at least as severe. Calls
    * must not overlap. Blocks.
    *

@@ -78,8 +78,8 @@ public record FormatFile(
     if (isReplica && !asReplica) {
       throw DataDirectory.error(
           root,
-          "belongs to a read replica, which cannot become a member; set read-replica, or use an"
-              + " empty data directory");
+          "belongs to a read replica; set read-replica, or use an empty data directory. If all"
+              + " members are permanently lost, promote the replica with mooring recover");
     }
   }
 

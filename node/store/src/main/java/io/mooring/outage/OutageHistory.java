@@ -72,6 +72,15 @@ public final class OutageHistory {
     this.minPauseNs = minPauseNs;
   }
 
+  /**
+   * Keeps this startup from counting as an outage of unknown length, after a read replica's
+   * promotion. The replicas' clients were rejected promptly and have not backed off, and those that
+   * were lost with the members will not return. Must be called before the first {@link #observe}.
+   */
+  public void skipStartupGracePeriod() {
+    hasKnownLeader = true;
+  }
+
   /** Returns the number of other members that this one is not connected to. */
   public int disconnectedMembers() {
     return disconnectedMembers;
