@@ -98,7 +98,7 @@ final class MemberRole implements ProcessRole {
   @Override
   public void startMonitors(MemberCore core, StartedComponents components) {
     if (!config.dialects().isEmpty()) { // nothing else reports a member's age
-      components.add("saving the age of the data", StateAgeKeeper.start(core));
+      StateAgeKeeper.start(core, components);
     }
   }
 

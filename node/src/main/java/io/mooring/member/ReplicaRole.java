@@ -87,7 +87,7 @@ final class ReplicaRole implements ProcessRole {
     ReplicaMonitor monitor = new ReplicaMonitor(core);
     monitor.start();
     components.add("stopping the search for a leader", monitor::stop);
-    components.add("saving the age of the data", StateAgeKeeper.start(core));
+    StateAgeKeeper.start(core, components);
   }
 
   @Override

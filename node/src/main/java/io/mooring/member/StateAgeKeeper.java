@@ -1,11 +1,14 @@
 package io.mooring.member;
 
+import io.mooring.eventloop.BlockingFutures;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
 import io.mooring.member.datadir.StateAgeFile;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftDriver;
+import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.TimeUnit;
@@ -15,7 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Carries {@link Consensus#stateAgeNs} across restarts in a {@link StateAgeFile}, so that a process
  * that restarts during a partition still knows how stale it is, and {@code mooring recover} can
- * show how stale a read replica was. The time between two runs is measured by the wall clock.
+ * show how stale a read replica was. The time between two runs is measured by the wall clock. Runs
+ * on the log-files thread.
  */
 final class StateAgeKeeper extends Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(StateAgeKeeper.class);
@@ -26,42 +30,41 @@ final class StateAgeKeeper extends Periodic {
   private final RaftDriver raft;
   private final Path root;
   private final Clock clock;
+  private final Loop files;
 
-  /** Guarded by this object's monitor. */
-  private boolean closed;
-
-  private StateAgeKeeper(RaftDriver raft, Path root, Clock clock, Loop files) {
-    super(files, SAVE_INTERVAL_NS);
-    this.raft = raft;
-    this.root = root;
-    this.clock = clock;
-  }
-
-  /**
-   * Restores the age, and starts saving it. Blocks.
-   *
-   * @return an action that saves it for the last time, and blocks
-   */
-  static Runnable start(MemberCore core) {
-    Path root = core.opened.storage.directory().root();
+  /** Restores the age that the previous run saved. Blocks. */
+  private StateAgeKeeper(MemberCore core) {
+    super(core.loops().files(), SAVE_INTERVAL_NS);
+    this.raft = core.raft();
+    this.root = core.opened.storage.directory().root();
+    this.clock = core.opened.clock;
+    this.files = core.loops().files();
     StateAgeFile saved = StateAgeFile.read(root);
-    Clock clock = core.opened.clock;
     long nowMs = clock.unixMs();
     // A time in the future means that the clock was set back, by an unknown amount.
     if (saved != null && saved.unixMs() > 0 && saved.unixMs() <= nowMs) {
-      core.raft()
-          .restoreStateAge(saved.index(), TimeUnit.MILLISECONDS.toNanos(nowMs - saved.unixMs()));
+      raft.restoreStateAge(saved.index(), TimeUnit.MILLISECONDS.toNanos(nowMs - saved.unixMs()));
     }
-    StateAgeKeeper keeper = new StateAgeKeeper(core.raft(), root, clock, core.loops().files());
+  }
+
+  /** Restores the age, and saves it until the components are closed. Blocks. */
+  static void start(MemberCore core, StartedComponents components) {
+    StateAgeKeeper keeper = new StateAgeKeeper(core);
     keeper.start();
-    return keeper::close;
+    String action = "saving the age of the data";
+    components.add(
+        action,
+        () -> {
+          Future<Void> saved = keeper.close(core.loops().caller());
+          BlockingFutures.await(core.opened.fatal.failOnFatalError(saved).otherwiseEmpty(), action);
+        });
   }
 
   @Override
-  protected synchronized void tick() {
+  protected void tick() {
     long nowMs = clock.unixMs();
     long ageNs = raft.stateAgeNs();
-    if (closed || ageNs == Consensus.UNKNOWN_AGE) {
+    if (ageNs == Consensus.UNKNOWN_AGE) {
       return;
     }
     // The index is read after the age, so that it is at least the one that the age refers to.
@@ -73,9 +76,14 @@ final class StateAgeKeeper extends Periodic {
     }
   }
 
-  private synchronized void close() {
+  /** Saves the age for the last time. The future completes on the caller's loop. */
+  private Future<Void> close(Loop caller) {
     stop();
-    tick();
-    closed = true;
+    Promise<Void> saved = caller.promise();
+    files.execute(() -> {
+      tick();
+      saved.complete();
+    });
+    return saved.future();
   }
 }
