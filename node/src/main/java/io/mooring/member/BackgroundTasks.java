@@ -1,12 +1,14 @@
 package io.mooring.member;
 
+import com.google.protobuf.ByteString;
 import io.mooring.api.registry.NamespaceKeys;
+import io.mooring.api.storage.Snapshot;
 import io.mooring.background.ClusterReporter;
 import io.mooring.background.CompactionSampleFile;
 import io.mooring.background.LagWarning;
 import io.mooring.background.MembershipWarnings;
 import io.mooring.base.Limits;
-import io.mooring.catalogue.CatalogueReader;
+import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.Dependents;
 import io.mooring.config.NodeConfig;
 import io.mooring.dialect.Dialect;
@@ -17,13 +19,16 @@ import io.mooring.lease.ExpiryGuardSettings;
 import io.mooring.lease.LeaseVerticle;
 import io.mooring.member.datadir.DataDirectory;
 import io.mooring.metrics.StoreMetrics;
+import io.mooring.outage.DeferralPolicy;
 import io.mooring.outage.GuardedPrefix;
 import io.mooring.quota.KeyLayout;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftStatus;
+import io.mooring.read.LeaseKeysReader;
 import io.mooring.store.StoreTasks;
 import java.util.List;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The third startup stage: the {@link StoreTasks}, plus the tasks that a simulated member doesn't
@@ -60,7 +65,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
    * @param failedCalls the number of client calls that have failed with a server error
    */
   static LeaseVerticle<BackgroundTasks> verticle(
-      MemberCore core, CatalogueReader catalogue, LongSupplier failedCalls) {
+      MemberCore core, Catalogue catalogue, LongSupplier failedCalls) {
     DataDirectory directory = core.opened.storage.directory();
     CompactionSampleFile samples =
         new CompactionSampleFile(
@@ -135,7 +140,7 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
    * that API needs a grace period after outages, but this doesn't defer the expiry of leases
    * outside that API.
    */
-  private void enableExpiryGuard(CatalogueReader catalogue, List<Dependents.Format> dialects) {
+  private void enableExpiryGuard(Catalogue catalogue, List<Dependents.Format> dialects) {
     NodeConfig config = opened.config;
     List<GuardedPrefix> prefixes = config.limits().guardedPrefixes();
     int percent = config.limits().leaseExpiryGuard();
@@ -147,6 +152,16 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
         percent,
         ExpiryGuardSettings.MIN_LEASES,
         prefixes,
-        (store, key) -> dependents.kindOfKey(catalogue.view(), store, key));
+        new LeaseKeysReader.KeyClassifier() {
+          @Override
+          public DeferralPolicy.Kind classify(Snapshot store, ByteString key) {
+            return dependents.kindOfKey(catalogue.view(), store, key);
+          }
+
+          @Override
+          public @Nullable String regionOf(ByteString key) {
+            return catalogue.regionOfKey(key.toByteArray());
+          }
+        });
   }
 }

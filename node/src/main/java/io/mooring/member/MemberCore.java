@@ -12,6 +12,7 @@ import io.mooring.metrics.MemoryMetrics;
 import io.mooring.metrics.MetricsRegistrar;
 import io.mooring.metrics.PeerMetrics;
 import io.mooring.metrics.QuotaMetrics;
+import io.mooring.metrics.RegionMetrics;
 import io.mooring.metrics.ServerMetrics;
 import io.mooring.metrics.SnapshotMetrics;
 import io.mooring.metrics.StoreMetrics;
@@ -70,6 +71,7 @@ public final class MemberCore implements RaftVerticle.Components {
    * corrupt peer, even without a leader.
    */
   void start() {
+    network.trackRegions(opened.clock, raft(), new RegionFile(opened), opened.warnings);
     Bootstrap bootstrap = opened.storage.bootstrap();
     store.start(bootstrap.bootstrapEntry() == null ? List.of() : bootstrap.members());
     opened.storage.dropEngineReference();
@@ -105,10 +107,12 @@ public final class MemberCore implements RaftVerticle.Components {
     opened.role.registerMetrics(this);
     PeerMetrics.register(metrics, memberId, apply()::view, network.peers().meters());
     SnapshotMetrics.register(metrics, store.snapshots().meter());
+    RegionMetrics.register(metrics, network::regions);
   }
 
   /** Aborts a startup in progress and speeds up shutdown. Thread-safe. */
   public void abort() {
+    network.stopTrackingRegions();
     opened.abort();
   }
 

@@ -282,6 +282,9 @@ public final class Limits {
   /** Read replicas per cluster. The leader sends each of them the whole log. */
   public static final int READ_REPLICAS = 16;
 
+  /** How long a lost region's instances are kept. After that, the region is forgotten. */
+  public static final long LOST_REGION_SECONDS = 3_600;
+
   /**
    * Maximum rate at which a leader sends Raft snapshots, in bytes per second: half of a gigabit
    * link.

@@ -165,7 +165,8 @@ public final class DirectoryGuard {
             .noneMatch(it -> differ(it.getValue(), member.getServedOrDefault(it.getKey(), 0)));
   }
 
-  private static Set<Long> recoveries(DirectoryIds ids) {
+  /** Returns the markers of the recoveries in a history. */
+  public static Set<Long> recoveries(DirectoryIds ids) {
     return ids.getServedMap().entrySet().stream()
         .filter(binding -> binding.getKey().equals(binding.getValue()))
         .map(Map.Entry::getKey)

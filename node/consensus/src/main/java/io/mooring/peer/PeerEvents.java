@@ -48,6 +48,9 @@ public interface PeerEvents {
   /** Adds this member's status to an outgoing ping; see {@link PeerNetwork#lastPing}. */
   default void addToPing(PeerFrame.Builder ping) {}
 
+  /** Delivers a ping from a member or read replica that has been accepted. */
+  default void onPing(long memberId, PeerFrame ping) {}
+
   /**
    * Returns why this member does not accept a read replica, or null if it does.
    *

@@ -213,6 +213,9 @@ final class PeerReceiver implements FrameChannel.Listener {
       rejectMember(memberId, rejection);
       return;
     }
+    if (greeted) {
+      network.events().onPing(memberId, frame);
+    }
     respond(PeerFrame.newBuilder().setPong(frame.getPing()));
   }
 

@@ -1,6 +1,7 @@
 package io.mooring.catalogue;
 
 import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.api.registry.Regions;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.util.Threads;
 import io.mooring.apply.ChangeEvent;
@@ -33,6 +34,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -212,6 +214,40 @@ public final class Catalogue implements CatalogueReader, EventSink, AutoCloseabl
     queue.add(new Waiter(promise));
     wake();
     return promise.future();
+  }
+
+  /**
+   * Returns the region that the instance or node behind a key states. The key may also be that of a
+   * TTL check. Thread-safe.
+   *
+   * @return empty if it states none or the catalog is still loading, or null for any other key
+   */
+  public @Nullable String regionOfKey(byte[] key) {
+    Source source = sources.of(key);
+    if (source == null || source.equals(Source.OVERRIDES)) {
+      return null;
+    }
+    CatalogueView current = view;
+    Instance instance = instanceOfKey(current, source, key);
+    if (instance == null) {
+      return current.loaded() ? null : "";
+    }
+    return instance.metadata().getOrDefault(Regions.METADATA_KEY, "");
+  }
+
+  private @Nullable Instance instanceOfKey(CatalogueView current, Source source, byte[] key) {
+    Namespace namespace = sources.namespaceOf(key);
+    if (source.equals(Source.ALIVE)) {
+      InstanceName owner = KeyNames.ownerOfAliveKey(namespace, key);
+      return owner == null ? null : current.instance(owner);
+    }
+    try {
+      ServiceName name = KeyNames.serviceOf(namespace, source, key);
+      Service service = name == null ? null : current.service(name);
+      return service == null ? null : service.instances().get(key);
+    } catch (MalformedException notAnInstance) {
+      return null;
+    }
   }
 
   @Override

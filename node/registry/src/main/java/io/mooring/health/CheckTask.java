@@ -5,6 +5,7 @@ import io.mooring.catalogue.HealthCheck;
 import io.mooring.catalogue.InstanceName;
 import io.mooring.catalogue.Probe;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The scheduling state and recent results of one check of one instance. Confined to the health
@@ -41,6 +42,12 @@ final class CheckTask {
 
   /** Whether any probe has received a response since this member took over the checks. */
   boolean hasResponded;
+
+  /** When the latest response arrived. Meaningful only if {@link #hasResponded}. */
+  long respondedNs;
+
+  /** When a cut first explained a failure; null if the check has passed since. */
+  @Nullable Long partitionedSinceNs;
 
   /** The number of failures that had no effect because the check was already critical. */
   int repeatedFailures;
@@ -94,8 +101,15 @@ final class CheckTask {
       return consecutiveFailures == probe.failureThreshold();
     }
     consecutiveFailures = 0;
+    partitionedSinceNs = null;
     consecutivePasses = Math.min(probe.passThreshold(), consecutivePasses + 1);
     return consecutivePasses == probe.passThreshold();
+  }
+
+  /** Discards the failures so far, and restarts the {@code removeAfter} timer. */
+  void forgiveFailures(long nowNs) {
+    criticalSinceNs = nowNs;
+    consecutiveFailures = 0;
   }
 
   /** Discards the recorded results, which may have been superseded by another member's. */
@@ -103,6 +117,7 @@ final class CheckTask {
     criticalSinceNs = nowNs;
     overruled = false;
     hasResponded = false;
+    partitionedSinceNs = null;
     consecutivePasses = 0;
     consecutiveFailures = 0;
   }

@@ -35,6 +35,8 @@ import org.jspecify.annotations.Nullable;
  *    ▼
  *  Prober              probe the instance
  *    ▼
+ *  PartitionedChecks   does a cut between regions explain a failure?
+ *    ▼
  *  IndirectProbes      have other members confirm a failure
  *    ▼
  *  CheckTask           enough consecutive results?
@@ -74,6 +76,7 @@ final class HealthChecker implements LeaderTask.Job {
   private final CheckMeter meter;
   private final IndirectProbes indirectProbes;
   private final UnresponsiveChecks unresponsive;
+  private final PartitionedChecks partitioned;
   private final RegistryVerticle.GuardComponents guardComponents;
   private final CatalogueCursor cursor;
   private final CatalogueCursor nodeCursor;
@@ -97,6 +100,9 @@ final class HealthChecker implements LeaderTask.Job {
     this.meter = components.meter();
     this.indirectProbes = new IndirectProbes(loop, components.cluster());
     this.unresponsive = unresponsive;
+    this.partitioned =
+        new PartitionedChecks(
+            loop, components, (task, view) -> unresponsive.instancesOf(task, view, clock.nowNs()));
     this.guardComponents = components.guardComponents();
     this.cursor = new CatalogueCursor(catalogue);
     this.nodeCursor = cursor.newNodeCursor();
@@ -201,11 +207,49 @@ final class HealthChecker implements LeaderTask.Job {
     if (probe == null) {
       return removeIfDue(task);
     }
-    return prober.probe(probe).compose(localResult -> handleLocalResult(task, probe, localResult));
+    // A failure would be ignored, and waiting for it would take a slot from the other regions.
+    boolean isPointless =
+        task.check.state() == HealthCheck.State.PASSING && partitioned.isInLostRegion(task);
+    return unlessForgiven(
+        task,
+        isPointless,
+        () -> prober.probe(probe).compose(result -> excludeCut(task, probe, result)));
+  }
+
+  /** Handles a probe's result, unless it is a failure that a cut between regions explains. */
+  private Future<Void> excludeCut(CheckTask task, Probe probe, ProbeResult localResult) {
+    (localResult.isCritical() ? meter.failed : meter.passed).increment();
+    if (!localResult.isCritical()) {
+      return handleLocalResult(task, probe, localResult);
+    }
+    boolean mayMarkDown = !task.isCritical() && task.nextFailureReachesThreshold(probe);
+    Future<Void> known =
+        mayMarkDown ? partitioned.awaitContact(task, localResult) : Future.succeededFuture();
+    return known.compose(done ->
+        unlessForgiven(
+            task,
+            partitioned.explains(task, localResult),
+            () -> handleLocalResult(task, probe, localResult)));
+  }
+
+  /** Forgives a partitioned check's failures unless a lock depends on it, or else continues. */
+  private Future<Void> unlessForgiven(
+      CheckTask task, boolean isPartitioned, Supplier<Future<Void>> next) {
+    if (!isPartitioned) {
+      return next.get();
+    }
+    return kindOf(task)
+        .compose(kind -> {
+          if (kind == DeferralPolicy.Kind.LOCK) {
+            return next.get();
+          }
+          unresponsive.forget(task); // so that its service doesn't look lost in other regions
+          task.forgiveFailures(clock.nowNs());
+          return Future.succeededFuture();
+        });
   }
 
   private Future<Void> handleLocalResult(CheckTask task, Probe probe, ProbeResult localResult) {
-    (localResult.isCritical() ? meter.failed : meter.passed).increment();
     if (!leaderTask.isRunning()) {
       return Future.succeededFuture(); // another member has taken over
     }
@@ -234,6 +278,7 @@ final class HealthChecker implements LeaderTask.Job {
       unresponsive.recordUnresponsive(task, schedule.catchUp(clock.nowNs()));
     } else {
       task.hasResponded = true;
+      task.respondedNs = clock.nowNs();
       unresponsive.forget(task);
     }
   }
@@ -295,7 +340,7 @@ final class HealthChecker implements LeaderTask.Job {
   }
 
   private Future<Void> removeIfDue(CheckTask task) {
-    if (unresponsive.protectsFromRemoval(task)) {
+    if (unresponsive.protectsFromRemoval(task) || partitioned.protectsFromRemoval(task)) {
       task.criticalSinceNs = clock.nowNs();
     }
     if (!task.isRemovalDue(clock.nowNs())) {

@@ -157,7 +157,8 @@ final class UnresponsiveChecks {
 
   // Counting each service's at-risk instances.
 
-  private List<InstanceName> instancesOf(CheckTask task, CatalogueView view, long nowNs) {
+  /** Returns the instances whose status depends on a check. */
+  List<InstanceName> instancesOf(CheckTask task, CatalogueView view, long nowNs) {
     ServiceName service = task.instance.service();
     if (!service.containsNodes()) {
       return List.of(task.instance);

@@ -95,6 +95,9 @@ public enum DataFile {
   /** The instances that left in the hour before the last clean shutdown, if there were any. */
   DEPARTURES("member/departures"),
 
+  /** The regions that the leader knows. Exists only in a cluster with regions or read replicas. */
+  REGIONS("member/regions"),
+
   /** Revision samples for time-based compaction. Exists only if a retention period is set. */
   REVISIONS("member/revisions");
 

@@ -14,11 +14,13 @@ import io.mooring.api.internalpb.ReplicaCredentials;
 import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.api.internalpb.ReplicaVerdict;
 import io.mooring.base.Check;
+import io.mooring.base.HealthWarnings;
 import io.mooring.base.Limits;
 import io.mooring.base.MemberInfo;
 import io.mooring.base.MemoryUse;
 import io.mooring.base.Version;
 import io.mooring.config.NodeConfig;
+import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.VertxLoop;
 import io.mooring.machine.View;
@@ -28,6 +30,7 @@ import io.mooring.member.listeners.InternalListeners;
 import io.mooring.membership.ReplicaAdmission;
 import io.mooring.net.http.VersionPage;
 import io.mooring.net.tls.TlsSupport;
+import io.mooring.outage.RegionTracker;
 import io.mooring.peer.DirectoryGuard;
 import io.mooring.peer.JoiningMemberNetwork;
 import io.mooring.peer.PeerAddresses;
@@ -42,6 +45,7 @@ import io.mooring.peer.SnapshotSource;
 import io.mooring.raft.InitialEntries;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftVerticle;
+import io.mooring.raft.RegionView;
 import io.mooring.raft.core.Message;
 import io.mooring.service.call.CredentialCache;
 import io.mooring.service.leader.LeaderClient;
@@ -55,6 +59,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -124,6 +129,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
 
   private volatile @Nullable InternalListeners listeners;
   private volatile LongSupplier passwordsVersion = () -> 0;
+  private volatile @Nullable RegionTracker regions;
 
   /** Creates the network. Nothing is bound or connected until {@link #start}. */
   public ClusterNetwork(MemberContext self, VertxLoop raftLoop, VertxLoop peerLoop) {
@@ -198,8 +204,48 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
     urls(members).forEach(network::addGuest);
   }
 
+  /** Starts tracking regions from the pings. Thread-safe. */
+  public void trackRegions(
+      Clock clock, RaftDriver driver, RegionTracker.Storage storage, HealthWarnings warnings) {
+    NodeConfig config = self.config();
+    RegionTracker.Self process =
+        new RegionTracker.Self(
+            self.info().memberId(),
+            config.name(),
+            config.region(),
+            peerConfig(config).pingIntervalNs());
+    RegionTracker tracker =
+        new RegionTracker(peerLoop, clock, process, driver, driver.links(), storage, warnings);
+    regions = tracker;
+    tracker.start();
+  }
+
+  @Override
+  public RegionView regions() {
+    RegionTracker tracker = regions;
+    return tracker == null ? RegionView.NONE : tracker.view();
+  }
+
+  @Override
+  public void onPing(long memberId, PeerFrame ping) {
+    withRegions(tracker -> tracker.onPing(memberId, ping));
+  }
+
+  /** See {@link RegionTracker#stop}. Thread-safe. */
+  public void stopTrackingRegions() {
+    withRegions(RegionTracker::stop);
+  }
+
+  private void withRegions(Consumer<RegionTracker> action) {
+    RegionTracker tracker = regions;
+    if (tracker != null) {
+      action.accept(tracker);
+    }
+  }
+
   @Override
   public Future<Void> close() {
+    stopTrackingRegions();
     InternalListeners bound = listeners;
     return bound == null ? network.close() : bound.close().eventually(network::close);
   }
@@ -242,6 +288,7 @@ public final class ClusterNetwork implements RaftVerticle.Network, Peers, PeerEv
 
   @Override
   public void addToPing(PeerFrame.Builder ping) {
+    withRegions(tracker -> tracker.addToPing(ping));
     ping.setCapacity(self.capacity().ownCapacity())
         .setPasswordsVersion(passwordsVersion.getAsLong());
     self.role().addToPing(ping, raft());

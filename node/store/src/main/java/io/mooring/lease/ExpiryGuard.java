@@ -9,14 +9,20 @@ import io.mooring.lease.LeaseKeys.Summary;
 import io.mooring.outage.DeferralPolicy;
 import io.mooring.outage.DeferralPolicy.History;
 import io.mooring.outage.DeferralPolicy.Kind;
+import io.mooring.outage.DeferralPolicy.Location;
+import io.mooring.outage.DeferralPolicy.Overdue;
 import io.mooring.outage.FailureRatio;
 import io.mooring.outage.GuardedPrefix;
 import io.mooring.outage.OutageHistory;
+import io.mooring.raft.RegionView;
+import io.mooring.raft.RegionView.Region;
 import it.unimi.dsi.fastutil.longs.LongArrayList;
 import it.unimi.dsi.fastutil.objects.ObjectArrayList;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -47,6 +53,10 @@ import org.slf4j.LoggerFactory;
  * some leases, such as those of Kubernetes Events, are meant to expire. A lease's {@link Kind}
  * depends on its keys, which are read when it starts running out and again while it is held. A
  * lease whose keys are unknown is not held.
+ *
+ * <p>An instance's lease is also held while its region is lost, however it was renewed. It belongs
+ * to the region that its instances state, and to that of the process that last renewed it. If
+ * neither is known, as after a leader change, it may be in any region.
  *
  * <p>Owned by {@link Lessor}, and confined to its event loop.
  */
@@ -81,6 +91,12 @@ final class ExpiryGuard {
   /** When each lease's current streak of on-time renewals began, indexed by slot. */
   private final LongArrayList streakStartNs = new LongArrayList();
 
+  /**
+   * The region of the process that received each lease's last renewal, indexed by slot. It is ""
+   * for no region, and null if unknown. The list stays empty in a cluster without regions.
+   */
+  private final ObjectArrayList<@Nullable String> renewedIn = new ObjectArrayList<>();
+
   /** The leases that have the {@link Lessor#RUNNING_OUT} flag, indexed by slot. */
   private final ObjectArrayList<@Nullable RunningOutLease> runningOut = new ObjectArrayList<>();
 
@@ -112,7 +128,7 @@ final class ExpiryGuard {
      */
     boolean noticedLate;
 
-    /** Whether its expiry has been deferred for the grace period after an outage. */
+    /** Whether its expiry has been deferred for an outage's grace period, or for its region. */
     boolean inGracePeriod;
 
     long baseline;
@@ -120,6 +136,9 @@ final class ExpiryGuard {
 
     /** Null until its keys have been read. */
     @Nullable Kind kind;
+
+    /** See {@link Summary#regions}. */
+    @Nullable Set<String> regions;
 
     long keysReadNs;
 
@@ -152,6 +171,8 @@ final class ExpiryGuard {
     resetStates();
     lastSeenNs.clear();
     lastSeenNs.trim();
+    renewedIn.clear();
+    renewedIn.trim();
   }
 
   /** Resets all leases to the ordinary state. The caller must clear their flags. */
@@ -213,6 +234,23 @@ final class ExpiryGuard {
     }
   }
 
+  /** Records which process received the renewals of these leases. */
+  void onRenewedThrough(long processId, int[] slots) {
+    RegionView view = settings == null ? RegionView.NONE : outages().regions();
+    if (view.regions().isEmpty() && renewedIn.isEmpty()) {
+      return;
+    }
+    String region = view.regionByProcess().getOrDefault(processId, "");
+    for (int slot : slots) {
+      if (slot >= renewedIn.size()) {
+        renewedIn.size(Math.max(slot + 1, 2 * renewedIn.size()));
+      }
+      if (slot != DeadlineQueue.NOT_FOUND) {
+        renewedIn.set(slot, region);
+      }
+    }
+  }
+
   private void ensureSlot(int slot) {
     if (slot >= streakStartNs.size()) {
       streakStartNs.size(Math.max(slot + 1, 2 * streakStartNs.size()));
@@ -223,6 +261,9 @@ final class ExpiryGuard {
   /** Records that a lease is about to be removed from the queue. */
   void onRemoval(int slot) {
     resetState(slot, false);
+    if (slot < renewedIn.size()) {
+      renewedIn.set(slot, null);
+    }
   }
 
   /** Resets a lease to the ordinary state. */
@@ -231,17 +272,23 @@ final class ExpiryGuard {
       RunningOutLease lease = runningOut(slot);
       runningOut.set(slot, null);
       lookups().cancel(lease);
-      if (lease.wasRegular) {
-        overallRatio.removeUnresponsive(1, lease.baseline);
-      }
       if (lease.inGracePeriod) {
         leasesInGracePeriod--;
       }
-      lease.contributions.forEach(contribution -> leaveGroup(contribution, keepsKeys));
+      leaveRatios(lease, keepsKeys);
     } else if (queue.hasFlag(slot, Lessor.REGULAR)) {
       overallRatio.addHealthy(-1);
     }
     queue.setFlag(slot, Lessor.REGULAR | Lessor.RUNNING_OUT, false);
+  }
+
+  private void leaveRatios(RunningOutLease lease, boolean keepsKeys) {
+    if (lease.wasRegular) {
+      overallRatio.removeUnresponsive(1, lease.baseline);
+    }
+    lease.contributions.forEach(contribution -> leaveGroup(contribution, keepsKeys));
+    lease.wasRegular = false;
+    lease.contributions = List.of();
   }
 
   /**
@@ -299,6 +346,7 @@ final class ExpiryGuard {
       lease.contributions = keys.shares().stream().map(this::joinGroup).toList();
     }
     lease.kind = keys.kind();
+    lease.regions = keys.regions();
     lease.keysReadNs = clock.nowNs();
     if (keys.kind() == Kind.LOCK) {
       queue.ensureDueBy(lease.slot, queue.deadlineNs(lease.slot));
@@ -345,15 +393,48 @@ final class ExpiryGuard {
       return 0;
     }
     Kind kind = lease.kind;
-    boolean groupIsLost = lease.wasRegular && isInLostGroup(lease, nowNs);
-    long deferralNs = policyDeferralNs(lease, kind, groupIsLost, nowNs);
-    if (deferralNs > 0 && !groupIsLost && !lease.inGracePeriod) {
-      startGracePeriod(lease, nowNs);
+    long deferralNs = regionDeferralNs(lease, kind, nowNs);
+    if (deferralNs == 0) {
+      boolean groupIsLost = lease.wasRegular && isInLostGroup(lease, nowNs);
+      deferralNs = policyDeferralNs(lease, kind, groupIsLost, nowNs);
+      if (deferralNs > 0 && !groupIsLost && !lease.inGracePeriod) {
+        startGracePeriod(lease, nowNs);
+      }
     }
     if (deferralNs > 0 && nowNs - lease.keysReadNs >= KEYS_MAX_AGE_NS) {
       lookups().addRoutine(lease);
     }
     return deferralNs;
+  }
+
+  private long regionDeferralNs(RunningOutLease lease, Kind kind, long nowNs) {
+    Location location = locate(lease.slot, lease.regions);
+    Overdue overdue = overdue(lease, kind, false, nowNs);
+    long deferralNs = DeferralPolicy.regionDeferralNs(overdue, location, nowNs);
+    if (deferralNs == 0) {
+      boolean waits = DeferralPolicy.awaitsContact(overdue, location, clock);
+      return waits ? DeferralPolicy.CONTACT_POLL_NS : 0;
+    }
+    // The cut explains this lease, so it must not make its service look lost in other regions.
+    leaveRatios(lease, true);
+    countAsHeld(lease);
+    return deferralNs;
+  }
+
+  /** See {@link Summary#regions} for {@code stated}. */
+  private Location locate(int slot, @Nullable Set<String> stated) {
+    RegionView view = outages().regions();
+    if (stated == null || view.regions().isEmpty()) {
+      return Location.NOWHERE;
+    }
+    String renewed = slot < renewedIn.size() ? renewedIn.get(slot) : null;
+    Set<String> names = new HashSet<>(stated);
+    if (renewed != null) {
+      names.add(renewed);
+    }
+    List<Region> regions = view.named(names);
+    boolean isGuess = regions.isEmpty() && renewed == null;
+    return new Location(isGuess ? view.regions() : regions, isGuess);
   }
 
   private boolean isInLostGroup(RunningOutLease lease, long nowNs) {
@@ -365,22 +446,31 @@ final class ExpiryGuard {
   }
 
   private long policyDeferralNs(RunningOutLease lease, Kind kind, boolean groupIsLost, long nowNs) {
-    int slot = lease.slot;
-    History history = lease.wasRegular ? History.REGULAR : History.IRREGULAR;
-    DeferralPolicy.Overdue overdue =
-        new DeferralPolicy.Overdue(
-            kind,
-            queue.hasFlag(slot, Lessor.INHERITED) ? History.INHERITED : history,
-            ttlNs(slot),
-            lastSeenNs.getLong(slot),
-            nowNs - queue.deadlineNs(slot),
-            groupIsLost);
+    Overdue overdue = overdue(lease, kind, groupIsLost, nowNs);
     return DeferralPolicy.deferralNs(overdue, outages().recent(), nowNs);
   }
 
+  private Overdue overdue(RunningOutLease lease, Kind kind, boolean groupIsLost, long nowNs) {
+    int slot = lease.slot;
+    History history = lease.wasRegular ? History.REGULAR : History.IRREGULAR;
+    return new Overdue(
+        kind,
+        queue.hasFlag(slot, Lessor.INHERITED) ? History.INHERITED : history,
+        ttlNs(slot),
+        lastSeenNs.getLong(slot),
+        nowNs - queue.deadlineNs(slot),
+        groupIsLost);
+  }
+
+  private void countAsHeld(RunningOutLease lease) {
+    if (!lease.inGracePeriod) {
+      lease.inGracePeriod = true;
+      leasesInGracePeriod++;
+    }
+  }
+
   private void startGracePeriod(RunningOutLease lease, long nowNs) {
-    lease.inGracePeriod = true;
-    leasesInGracePeriod++;
+    countAsHeld(lease);
     if (nowNs - nextWarningNs >= 0) {
       nextWarningNs = nowNs + DeferralPolicy.MAX_DEFERRAL_NS;
       LOG.warn(
@@ -391,8 +481,8 @@ final class ExpiryGuard {
 
   /**
    * Returns whether expiry must wait for a key lookup, because the lease may qualify for a grace
-   * period and there has been no time to read its keys. A lease that was noticed on time never
-   * waits.
+   * period or be in a lost region, and there has been no time to read its keys. A lease that was
+   * noticed on time never waits.
    */
   boolean awaitsKeys(int slot, long nowNs) {
     if (!queue.hasFlag(slot, Lessor.RUNNING_OUT)) {
@@ -402,7 +492,8 @@ final class ExpiryGuard {
     return lease.noticedLate
         && lease.kind == null
         && nowNs - lease.beganNs < MAX_KEYS_WAIT_NS
-        && policyDeferralNs(lease, Kind.RELAYED_LEASE, false, nowNs) > 0;
+        && (policyDeferralNs(lease, Kind.RELAYED_LEASE, false, nowNs) > 0
+            || outages().regions().regions().stream().anyMatch(region -> region.cut() != null));
   }
 
   /** Returns the slots of all leases that are running out, or none if no lease is held. */

@@ -5,6 +5,8 @@ import io.mooring.outage.DeferralPolicy;
 import io.mooring.outage.GuardedPrefix;
 import io.vertx.core.Future;
 import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /** Reads what the expiry guard needs to know about the keys attached to leases. */
 @FunctionalInterface
@@ -31,8 +33,10 @@ public interface LeaseKeys {
    * @param kind {@code LOCK} if any key is a lock, or the kind that all of its keys have, or else
    *     {@code LEASE}
    * @param shares its keys under the {@linkplain GuardedPrefix guarded prefixes}
+   * @param regions the regions that its instances state; null unless the guard covers all of its
+   *     keys, because an unknown key may be a lock
    */
-  record Summary(DeferralPolicy.Kind kind, List<Share> shares) {}
+  record Summary(DeferralPolicy.Kind kind, List<Share> shares, @Nullable Set<String> regions) {}
 
   /**
    * Looks up leases in the current state. Never blocks.

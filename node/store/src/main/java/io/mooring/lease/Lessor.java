@@ -351,6 +351,11 @@ final class Lessor {
     return ttlSeconds;
   }
 
+  /** See {@link ExpiryGuard#onRenewedThrough}. */
+  void onRenewedThrough(long processId, int[] slots) {
+    guard.onRenewedThrough(processId, slots);
+  }
+
   /** Returns a lease's remaining nanoseconds, or {@link Renewals#UNKNOWN}. */
   long remainingNs(int slot) {
     if (slot == DeadlineQueue.NOT_FOUND) {

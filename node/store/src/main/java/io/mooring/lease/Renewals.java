@@ -65,6 +65,7 @@ public final class Renewals {
    * A request that is waiting for leadership to be confirmed.
    *
    * @param ids the lease IDs; must not be modified
+   * @param receiverId the member or read replica that received it from the client
    * @param requestedNs when the request was made, on the lease deadline clock
    * @param deadlineNs when the request stops waiting for a leader, on the event loop's clock
    * @param confirmation the request's own leadership confirmation, or null if it needs a ReadIndex
@@ -74,6 +75,7 @@ public final class Renewals {
   private record Request(
       Kind kind,
       long[] ids,
+      long receiverId,
       long requestedNs,
       long deadlineNs,
       @Nullable Confirmation confirmation,
@@ -151,7 +153,7 @@ public final class Renewals {
    * @return for each lease, its TTL in seconds, 0 if it does not exist, or {@link #EXPIRING}
    */
   public Future<long[]> renew(Loop caller, long[] ids) {
-    return submit(caller, Kind.RENEW, ids, clock.nowNs(), confirmationAsSoleVoter());
+    return submit(caller, Kind.RENEW, ids, memberId, clock.nowNs(), confirmationAsSoleVoter());
   }
 
   /**
@@ -166,7 +168,8 @@ public final class Renewals {
     return consensus
         .unappliedCommands(caller, followerId, term)
         .map(unapplied -> unapplied == null ? null : new Confirmation(term, unapplied))
-        .compose(confirmation -> submit(caller, Kind.RENEW, ids, requestedNs, confirmation));
+        .compose(
+            confirmation -> submit(caller, Kind.RENEW, ids, followerId, requestedNs, confirmation));
   }
 
   /**
@@ -178,7 +181,12 @@ public final class Renewals {
    */
   public Future<Long> remainingNs(Loop caller, long leaseId) {
     return submit(
-            caller, Kind.REMAINING, new long[] {leaseId}, clock.nowNs(), confirmationAsSoleVoter())
+            caller,
+            Kind.REMAINING,
+            new long[] {leaseId},
+            memberId,
+            clock.nowNs(),
+            confirmationAsSoleVoter())
         .map(results -> results[0]);
   }
 
@@ -197,10 +205,16 @@ public final class Renewals {
   }
 
   private Future<long[]> submit(
-      Loop caller, Kind kind, long[] ids, long requestedNs, @Nullable Confirmation confirmation) {
+      Loop caller,
+      Kind kind,
+      long[] ids,
+      long receiverId,
+      long requestedNs,
+      @Nullable Confirmation confirmation) {
     Reply<long[]> reply = Reply.on(caller);
     long deadlineNs = loop.nowNs() + timing.requestTimeoutNs();
-    if (!requests.offer(new Request(kind, ids, requestedNs, deadlineNs, confirmation, reply))) {
+    if (!requests.offer(
+        new Request(kind, ids, receiverId, requestedNs, deadlineNs, confirmation, reply))) {
       reply.promise().fail(BackPressure.Reason.RENEWALS.exception());
     }
     return reply.promise().future();
@@ -437,6 +451,9 @@ public final class Renewals {
           request.kind == Kind.RENEW
               ? lessor.renew(slots[i], request.requestedNs)
               : lessor.remainingNs(slots[i]);
+    }
+    if (request.kind == Kind.RENEW) {
+      lessor.onRenewedThrough(request.receiverId, slots);
     }
     replies.succeed(request.reply, results);
   }

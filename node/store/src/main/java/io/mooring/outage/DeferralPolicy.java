@@ -1,5 +1,10 @@
 package io.mooring.outage;
 
+import io.mooring.base.Limits;
+import io.mooring.eventloop.Clock;
+import io.mooring.raft.RegionView.Contact;
+import io.mooring.raft.RegionView.Cut;
+import io.mooring.raft.RegionView.Region;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
@@ -19,9 +24,12 @@ import java.util.concurrent.TimeUnit;
  *                                                      this leader has not seen it alive
  * </pre>
  *
+ * <p>While a region is lost, everything in it except a {@code LOCK} is also deferred, for up to
+ * {@link #MAX_REGION_DEFERRAL_NS}; see {@link #regionDeferralNs}.
+ *
  * <p>A leader change never restarts a deferral (L11). A deferral for a lost group depends on what
  * only this leader has seen, so it lapses with the term. A deferral for an outage is measured from
- * the outage, which every member has recorded.
+ * the outage, which every member has recorded, and so is a deferral for a lost region.
  *
  * <p>The <i>grace period</i> treats the moment at which clients are expected back after the outage
  * as a heartbeat:
@@ -43,8 +51,15 @@ public final class DeferralPolicy {
    */
   public static final long MAX_DEFERRAL_NS = TimeUnit.MINUTES.toNanos(5);
 
+  /** The longest deferral for a lost region. */
+  public static final long MAX_REGION_DEFERRAL_NS =
+      TimeUnit.SECONDS.toNanos(Limits.LOST_REGION_SECONDS);
+
   /** The expiry of a lease in a lost group is deferred by this many TTLs. */
   static final int DEFERRAL_TTLS = 5;
+
+  /** How often to ask again while something {@link #awaitsContact}. */
+  public static final long CONTACT_POLL_NS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** The kind of thing that has missed its deadline. */
   public enum Kind {
@@ -87,6 +102,16 @@ public final class DeferralPolicy {
    */
   public record Overdue(
       Kind kind, History history, long ttlNs, long lastSeenNs, long lateNs, boolean groupIsLost) {}
+
+  /**
+   * The regions in which an instance may run.
+   *
+   * @param isGuess whether nothing says where it runs, so that these are all of the candidates
+   */
+  public record Location(List<Region> regions, boolean isGuess) {
+
+    public static final Location NOWHERE = new Location(List.of(), false);
+  }
 
   /**
    * A period during which the cluster left clients without responses.
@@ -203,6 +228,60 @@ public final class DeferralPolicy {
       return 0;
     }
     return outage.clientsBackAtNs - nowNs + Math.min(overdue.ttlNs, MAX_DEFERRAL_NS);
+  }
+
+  /**
+   * Returns how much longer to defer an instance's expiry because its region is lost or has just
+   * returned, or 0 not to defer it. The return counts as a heartbeat, with enough time for clients
+   * to reconnect. An instance whose location is a guess is cleared by any sign of life during the
+   * cut.
+   */
+  public static long regionDeferralNs(Overdue overdue, Location location, long nowNs) {
+    long graceNs = Math.clamp(overdue.ttlNs, FailureRatio.RECONNECT_NS, MAX_REGION_DEFERRAL_NS);
+    long deferralNs = 0;
+    for (Region region : location.regions) {
+      Cut cut = region.cut();
+      if (cut == null || (location.isGuess && wasSeenAfter(overdue, cut.beganNs()))) {
+        continue;
+      }
+      Long healedNs = cut.healedNs();
+      if (healedNs == null) {
+        deferralNs = Math.max(deferralNs, cut.beganNs() + MAX_REGION_DEFERRAL_NS - nowNs);
+      } else if (!wasSeenAfter(overdue, healedNs)) {
+        deferralNs = Math.max(deferralNs, healedNs + graceNs - nowNs);
+      }
+    }
+    // A link that keeps flapping must not keep a dead instance listed forever.
+    long remainingNs = MAX_REGION_DEFERRAL_NS + graceNs - overdue.lateNs;
+    return overdue.kind == Kind.LOCK ? 0 : Math.max(0, Math.min(deferralNs, remainingNs));
+  }
+
+  private static boolean wasSeenAfter(Overdue overdue, long timeNs) {
+    return overdue.history != History.INHERITED && overdue.lastSeenNs - timeNs > 0;
+  }
+
+  /**
+   * Returns whether it is too early to tell if an instance or its region has failed. Noticing a cut
+   * takes longer than a short TTL, so the region must have been heard from around the deadline.
+   *
+   * <p>For a lease, a ping from the preceding interval suffices, because clients renew earlier than
+   * that. Expiry in a connected region therefore doesn't wait. A probe can fail the moment that a
+   * cut begins, so it needs a later ping.
+   */
+  public static boolean awaitsContact(Overdue overdue, Location location, Clock clock) {
+    if (overdue.kind == Kind.LOCK || overdue.lateNs >= MAX_DEFERRAL_NS) {
+      return false;
+    }
+    for (Region region : location.regions) {
+      Contact contact = region.contact();
+      if (contact != null && !region.isLost()) {
+        long marginNs = overdue.kind == Kind.PROBE ? 0 : contact.pingIntervalNs();
+        if (contact.silenceNs(clock) > overdue.lateNs + marginNs) {
+          return true;
+        }
+      }
+    }
+    return false;
   }
 
   /**

@@ -6,6 +6,7 @@ import io.mooring.eventloop.Clock;
 import io.mooring.outage.DeferralPolicy.Outage;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.MemberLinks;
+import io.mooring.raft.RegionView;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -107,6 +108,11 @@ public final class OutageHistory {
   /** Returns the ongoing outages, and the past ones that may still grant a grace period. */
   public List<Outage> recent() {
     return recent;
+  }
+
+  /** Returns the regions, and their recent cuts. */
+  public RegionView regions() {
+    return links.regions();
   }
 
   /** Records a pause that the {@link PauseDetector} has detected, and that has just ended. */

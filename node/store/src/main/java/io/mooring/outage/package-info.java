@@ -6,6 +6,7 @@
  * <pre>
  *   PauseDetector   how long a loop was unable to run
  *   OutageHistory   when clients got no responses: an unresponsive member, no leader, a pause
+ *   RegionTracker   which regions are lost
  *   FailureRatio    whether too much of a group has become unresponsive at the same time
  *   DeferralPolicy  decides based on these facts; stateless
  * </pre>

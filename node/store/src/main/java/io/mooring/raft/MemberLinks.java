@@ -34,6 +34,11 @@ public interface MemberLinks {
     return List.of();
   }
 
+  /** The regions of the members and read replicas. */
+  default RegionView regions() {
+    return RegionView.NONE;
+  }
+
   /** The highest index that a member, which may be this one, is known to have on disk. */
   long matchIndex(long memberId);
 

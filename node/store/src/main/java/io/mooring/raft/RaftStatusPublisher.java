@@ -85,6 +85,11 @@ final class RaftStatusPublisher implements MemberLinks {
   }
 
   @Override
+  public RegionView regions() {
+    return transport.regions();
+  }
+
+  @Override
   public long matchIndex(long other) {
     return matchIndexes.getOrDefault(other, UNKNOWN);
   }

@@ -33,6 +33,11 @@ public interface RaftTransport {
     return List.of();
   }
 
+  /** See {@link MemberLinks#regions}. */
+  default RegionView regions() {
+    return RegionView.NONE;
+  }
+
   /** See {@link MemberLinks#servesClients}. */
   default boolean servesClients(long memberId) {
     return connectedNs(memberId) >= 0;

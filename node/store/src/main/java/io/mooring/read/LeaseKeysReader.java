@@ -16,11 +16,13 @@ import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /** Reads the keys of leases on a reader thread, for the expiry guard. */
 public final class LeaseKeysReader implements LeaseKeys {
@@ -32,6 +34,15 @@ public final class LeaseKeysReader implements LeaseKeys {
   @FunctionalInterface
   public interface KeyClassifier {
     Kind classify(Snapshot store, ByteString key);
+
+    /**
+     * Returns the region that the key's instance states, in any layout.
+     *
+     * @return empty if it states none, or null if the key belongs to no instance
+     */
+    default @Nullable String regionOf(ByteString key) {
+      return null;
+    }
   }
 
   private final Loop loop;
@@ -74,13 +85,22 @@ public final class LeaseKeysReader implements LeaseKeys {
     ByteString lockSuffix = lockSuffix(leaseId);
     Set<Kind> kinds = EnumSet.noneOf(Kind.class);
     Map<Group, Integer> ownKeys = new LinkedHashMap<>();
+    Set<String> regions = new HashSet<>();
+    boolean coversAllKeys = !prefixes.isEmpty();
     try (TableCursor rows =
         LeaseRows.attachments(snapshot, leaseId, LeaseRows.emptyValue(), null)) {
       while (rows.next()) {
         ByteString key = ByteString.copyFrom(LeaseRows.attachedKey(rows.key()));
         kinds.add(key.endsWith(lockSuffix) ? Kind.LOCK : classifier.classify(snapshot, key));
-        for (GuardedPrefix rule : GuardedPrefix.matching(prefixes, key)) {
+        List<GuardedPrefix> rules = GuardedPrefix.matching(prefixes, key);
+        for (GuardedPrefix rule : rules) {
           ownKeys.merge(new Group(rule, requireNonNull(rule.groupOf(key))), 1, Integer::sum);
+        }
+        String region = coversAllKeys ? classifier.regionOf(key) : null;
+        if (region != null) {
+          regions.add(region);
+        } else {
+          coversAllKeys &= rules.stream().anyMatch(rule -> !rule.instancesOnly());
         }
       }
     }
@@ -91,7 +111,10 @@ public final class LeaseKeysReader implements LeaseKeys {
     ownKeys.forEach((group, keys) ->
         shares.add(
             new Share(group, keys, groupKeys.computeIfAbsent(group, g -> count(snapshot, g)))));
-    return new Summary(kindOf(kinds), List.copyOf(shares));
+    return new Summary(
+        kindOf(kinds),
+        List.copyOf(shares),
+        coversAllKeys && !kinds.isEmpty() ? Set.copyOf(regions) : null);
   }
 
   /**
