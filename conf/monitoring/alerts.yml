@@ -76,6 +76,13 @@ groups:
         annotations:
           summary: '{{ $labels.job }}: read replica {{ $labels.replica }} has crashed or is partitioned'
           description: 'Only its own clients are affected. Check the process and its network connection to the members.'
+      - alert: MooringRegionLost
+        expr: min by (job, registry_region) (mooring_region_up{job=~".*(mooring|etcd).*"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }}: region {{ $labels.registry_region }} is not connected to the leader'
+          description: 'Its instances stay listed for up to an hour, and its clients cannot write. Check the network, and its members and read replicas.'
       - alert: MooringReplicaUnavailable
         expr: |
           (up{job=~".*(mooring|etcd).*"} == 0 or etcd_server_has_leader{job=~".*(mooring|etcd).*"} == 0)
@@ -233,7 +240,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: '{{ $labels.job }}: {{ $value | humanize }} leases were not renewed in time'
-          description: 'Many clients cannot reach the leader, {{ $labels.instance }}. The expiry guard is keeping their leases for up to five times their TTL, and at most five minutes. Check the network.'
+          description: 'Many clients cannot reach the leader, {{ $labels.instance }}. The expiry guard is keeping their leases for up to five times their TTL, and at most five minutes, or for an hour in a lost region. Check the network.'
 
   - name: mooring-registry
     rules:
@@ -294,7 +301,7 @@ groups:
   - name: mooring-dangers
     rules:
       - alert: MooringDanger
-        expr: mooring_danger{job=~".*(mooring|etcd).*", danger!~"probes-held|damaged-member"} > 0
+        expr: mooring_danger{job=~".*(mooring|etcd).*", danger!~"probes-held|damaged-member|region-lost"} > 0
         for: 10m
         labels: {severity: warning}
         annotations:

@@ -171,15 +171,25 @@ record PublicPages(RemoteCluster cluster, String url) {
     }
   }
 
-  /** Returns the read replicas in {@code /debug/vars}, or none if the page cannot be read. */
-  List<ReplicaRow> readReplicas() {
+  /** The parts of a cluster that its member list omits. */
+  record Topology(List<ReplicaRow> replicas, List<RegionRow> regions) {
+    static final Topology UNKNOWN = new Topology(List.of(), List.of());
+  }
+
+  /** Returns the read replicas and regions in {@code /debug/vars}, or none if it cannot be read. */
+  Topology readTopology() {
     try {
-      return readJson("/debug/vars").getJsonArray("mooring.readReplicas", new JsonArray()).stream()
-          .map(replica -> new ReplicaRow((JsonObject) replica))
-          .sorted(Comparator.comparing(ReplicaRow::name))
-          .toList();
+      JsonObject page = readJson("/debug/vars");
+      return new Topology(
+          page.getJsonArray("mooring.readReplicas", new JsonArray()).stream()
+              .map(replica -> new ReplicaRow((JsonObject) replica))
+              .sorted(Comparator.comparing(ReplicaRow::name))
+              .toList(),
+          page.getJsonArray("mooring.regions", new JsonArray()).stream()
+              .map(region -> new RegionRow((JsonObject) region))
+              .toList());
     } catch (IOException e) {
-      return List.of();
+      return Topology.UNKNOWN;
     }
   }
 

@@ -12,6 +12,7 @@ import io.mooring.cli.inspect.PublicPages.History;
 import io.mooring.cli.inspect.PublicPages.Integrity;
 import io.mooring.cli.inspect.PublicPages.Metrics;
 import io.mooring.cli.inspect.PublicPages.Quota;
+import io.mooring.cli.inspect.PublicPages.Topology;
 import io.mooring.client.BlockingClient;
 import io.mooring.client.Member;
 import io.mooring.client.MemberStatus;
@@ -51,7 +52,7 @@ import picocli.CommandLine;
           + " warning.",
       "",
       "Read replicas are listed separately, with their lag in Raft entries. They affect the exit"
-          + " status only if they are among the given endpoints."
+          + " status only if they are among the given endpoints. Regions are listed last."
     })
 public final class StatusCommand extends ClientCommand {
 
@@ -110,7 +111,8 @@ public final class StatusCommand extends ClientCommand {
     reports.addAll(queryMembers(cluster, otherUrls));
     reports.sort(Comparator.comparing(report -> name(report, members)));
     Set<String> problems = new LinkedHashSet<>();
-    List<ReplicaRow> replicas = readReplicas(cluster, reports);
+    Topology topology = readTopology(cluster, reports);
+    List<ReplicaRow> replicas = topology.replicas();
     List<MemberReport> replicaEndpoints =
         reports.stream().filter(report -> replicas.stream().anyMatch(report::isFrom)).toList();
     replicaEndpoints.forEach(
@@ -159,6 +161,7 @@ public final class StatusCommand extends ClientCommand {
     }
     if (isJsonOutput()) {
       replicas.forEach(replica -> invocation.out().println(SafeText.json(replica.toJson())));
+      topology.regions().forEach(it -> invocation.out().println(SafeText.json(it.toJson())));
     } else if (!replicas.isEmpty() || reports.stream().anyMatch(report -> report.status != null)) {
       StringJoiner tables = new StringJoiner("\n");
       if (!reports.isEmpty()) {
@@ -166,6 +169,9 @@ public final class StatusCommand extends ClientCommand {
       }
       if (!replicas.isEmpty()) {
         tables.add(ReplicaRow.table(replicas).toString());
+      }
+      if (!topology.regions().isEmpty()) {
+        tables.add(RegionRow.table(topology.regions()).toString());
       }
       invocation.out().print(tables);
       if (tolerance != null) {
@@ -191,12 +197,12 @@ public final class StatusCommand extends ClientCommand {
   /**
    * Prefers the leader's list, because the other members measure the lag against their own state.
    */
-  private static List<ReplicaRow> readReplicas(RemoteCluster cluster, List<MemberReport> reports) {
+  private static Topology readTopology(RemoteCluster cluster, List<MemberReport> reports) {
     return reports.stream()
         .filter(report -> report.status != null)
         .max(Comparator.comparing(MemberReport::isLeader).thenComparing(MemberReport::hasLeader))
-        .map(report -> new PublicPages(cluster, report.url).readReplicas())
-        .orElse(List.of());
+        .map(report -> new PublicPages(cluster, report.url).readTopology())
+        .orElse(Topology.UNKNOWN);
   }
 
   /** Queries the status of the members at these URLs concurrently. */

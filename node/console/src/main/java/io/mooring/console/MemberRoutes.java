@@ -5,6 +5,7 @@ import io.mooring.api.etcdserverpb.AlarmType;
 import io.mooring.api.etcdserverpb.Member;
 import io.mooring.api.internalpb.ReplicaStatus;
 import io.mooring.api.util.ReplicaIds;
+import io.mooring.diagnostics.RegionJson;
 import io.mooring.diagnostics.ReplicaJson;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
@@ -209,6 +210,7 @@ final class MemberRoutes {
         .put("term", raft.term())
         .put("terms", new JsonArray(links.terms().stream().map(MemberRoutes::toJson).toList()))
         .put("alarms", alarms)
+        .put("regions", RegionJson.of(links.regions()))
         .put(
             "tolerance",
             toJson(

@@ -9,7 +9,8 @@ import io.vertx.core.json.JsonObject;
 
 /**
  * The content of etcd's {@code /debug/vars} page, for inspecting a running member: Raft state, read
- * replicas and heap size. The fields use etcd's and Go's names where those apply. Thread-safe.
+ * replicas, regions and heap size. The fields use etcd's and Go's names where those apply.
+ * Thread-safe.
  */
 public final class DebugVariables {
 
@@ -39,7 +40,8 @@ public final class DebugVariables {
         .put("raft.status", raftStatus())
         .put(
             "mooring.readReplicas",
-            new JsonArray(links.replicas().stream().map(ReplicaJson::of).toList()));
+            new JsonArray(links.replicas().stream().map(ReplicaJson::of).toList()))
+        .put("mooring.regions", RegionJson.of(links.regions()));
   }
 
   private JsonObject raftStatus() {

@@ -22,7 +22,9 @@ class ReadReplicasPageIT {
   void membersAndReplicasShowAReplicaAndItsPartition(Browser browser, @TempDir Path directory) {
     browser.allowFailedRequests();
     try (TestCluster cluster = new TestCluster(directory)) {
+      cluster.flags().put("region", "eu");
       cluster.found("a");
+      cluster.flags().remove("region");
       cluster.start("r", "--read-replica", "--initial-cluster=" + cluster.initialCluster("a"));
       String memberUrl = "http://127.0.0.1:" + cluster.clientPort("a");
       String replicaUrl = "http://127.0.0.1:" + cluster.clientPort("r");
@@ -35,6 +37,7 @@ class ReadReplicasPageIT {
       browser.open(replicaUrl, "overview");
       browser.awaitText(".verdict", "Healthy", "a is the leader");
       browser.awaitText(REPLICAS, "r, serving this console");
+      browser.awaitText("[aria-label=Regions]", "eu", "Connected");
       browser.awaitText(".foot .member strong", "r");
 
       ControlledMember replica = cluster.all().get(1);

@@ -81,6 +81,26 @@ tests:
             value: 1
           - labels: ALERTS{alertstate="firing", job="mooring", severity="warning", alertname="MooringReplicaLags", replica="r2"}
             value: 1
+  - name: a lost region alerts once, until it is forgotten
+    interval: 1m
+    input_series:
+      - series: mooring_region_up{job="mooring", instance="a", registry_region="eu"}
+        values: 1x30
+      - series: mooring_region_up{job="mooring", instance="a", registry_region="us"}
+        values: 1 0x19 stale
+      - series: mooring_region_up{job="mooring", instance="b", registry_region="us"}
+        values: 1 0x19 stale
+      - series: mooring_danger{job="mooring", instance="a", danger="region-lost"}
+        values: 0 1x19 0x9
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 15m
+        exp_samples:
+          - labels: ALERTS{alertstate="firing", job="mooring", severity="critical", alertname="MooringRegionLost", registry_region="us"}
+            value: 1
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 25m
+        exp_samples: []
   - name: read replicas do not make up for a member
     interval: 1m
     input_series:

@@ -15,6 +15,7 @@ import { replicasCard } from './cluster/replicas.js';
 import { rootFolder } from './keys/names.js';
 import { LAGGING, findings, nameOf } from './overview/health.js';
 import { quotaFindings, quotasCard } from './overview/quotas.js';
+import { regionsCard } from './overview/regions.js';
 import { History } from './overview/traffic.js';
 import { HIDDEN_INSTANCES } from './services/labels.js';
 import { problemsCard, PROBLEMS_LIMIT } from './services/problems.js';
@@ -86,7 +87,7 @@ class OverviewPage extends Page {
         ${card({ title: 'Members', flush: true, actions: more('cluster', 'Cluster') }, members(cluster))}
         ${card({ title: 'Services', flush: true, actions: more('services', 'All services') }, show(this.#catalogue, tiles))}
       </div>
-      ${replicasCard(cluster, stale)}`;
+      ${regionsCard(cluster, stale)} ${replicasCard(cluster, stale)}`;
   }
 
   /** Returns why the health of the services or quotas is unknown, or the empty string. */

@@ -35,8 +35,9 @@ import { dangers } from './dangers.js';
  */
 
 /** @typedef {import('../cluster/replicas.js').Replica} Replica */
+/** @typedef {import('./regions.js').Region} Region */
 /** @typedef {{voters: number, up: number, quorum: number, text: string}} Tolerance how many failures the cluster survives */
-/** @typedef {{term: number, leaderlessSeconds: number, tolerance: Tolerance, members: Member[], replicas: Replica[], alarms: {member: string, type: string}[]}} Cluster */
+/** @typedef {{term: number, leaderlessSeconds: number, tolerance: Tolerance, members: Member[], replicas: Replica[], regions?: Region[], alarms: {member: string, type: string}[]}} Cluster */
 /** @typedef {{tone: 'warn' | 'bad', title: string, advice: unknown}} Finding */
 
 /** Entries; a busy member that keeps up has fewer on their way. */
