@@ -142,6 +142,9 @@ final class Incarnation {
   /** Whether the process has applied every entry that was committed before it started. */
   boolean serving;
 
+  /** Null in a run without regions. */
+  @Nullable SimulatedRegion region;
+
   private boolean stopping;
 
   Incarnation(SimulatedMember member) {
@@ -182,6 +185,9 @@ final class Incarnation {
     SimulatedPeers peers = new SimulatedPeers(this);
     store = restored.buildStore(raftLoop, peers);
     raft = store.raft();
+    if (world.regions != null) {
+      region = new SimulatedRegion(this, world.regions.apply(member));
+    }
 
     tasks = store.buildTasks(backgroundLoop, null, () -> world.operator.onRemovalDetected(this));
     leaseExpiry = tasks.leases();
@@ -382,8 +388,7 @@ final class Incarnation {
       boolean guardsAllLeases = guard == Settings.Guard.ALL_LEASES;
       List<GuardedPrefix> prefixes =
           guardsAllLeases ? List.of() : List.of(SimulatedInstances.GUARDED_PREFIX);
-      tasks.enableGuard(
-          guardsAllLeases ? 15 : 0, 2, prefixes, (store, key) -> SimulatedInstances.kindOf(key));
+      tasks.enableGuard(guardsAllLeases ? 15 : 0, 2, prefixes, new SimulatedInstances.Classifier());
     }
   }
 
@@ -580,6 +585,9 @@ final class Incarnation {
   Future<?> stop(Loop caller) {
     stopping = true;
     serving = false;
+    if (region != null) {
+      region.ping(); // announces the shutdown
+    }
     tasks.stop();
     Future<?> stopped =
         store

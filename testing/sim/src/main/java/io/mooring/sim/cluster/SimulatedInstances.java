@@ -1,13 +1,16 @@
 package io.mooring.sim.cluster;
 
 import com.google.protobuf.ByteString;
+import io.mooring.api.storage.Snapshot;
 import io.mooring.outage.DeferralPolicy.Kind;
 import io.mooring.outage.GuardedPrefix;
+import io.mooring.read.LeaseKeysReader.KeyClassifier;
 import io.mooring.sim.KeySpace;
 import io.mooring.sim.cluster.LeaseHistory.GrantedLease;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Simulates the instances of a service, in runs that enable the expiry guard. They renew their
@@ -41,8 +44,17 @@ final class SimulatedInstances {
     this.random = world.random.split();
   }
 
-  static Kind kindOf(ByteString key) {
-    return key.startsWith(KeySpace.bytes(RELAYED_PREFIX)) ? Kind.RELAYED_LEASE : Kind.LEASE;
+  /** Stands in for the catalog. */
+  static final class Classifier implements KeyClassifier {
+    @Override
+    public Kind classify(Snapshot store, ByteString key) {
+      return key.startsWith(KeySpace.bytes(RELAYED_PREFIX)) ? Kind.RELAYED_LEASE : Kind.LEASE;
+    }
+
+    @Override
+    public @Nullable String regionOf(ByteString key) {
+      return SimulatedRegion.regionOf(key);
+    }
   }
 
   void start() {

@@ -3,6 +3,7 @@ package io.mooring.sim.cluster;
 import io.mooring.api.internalpb.Command;
 import io.mooring.api.internalpb.DirectoryIds;
 import io.mooring.api.internalpb.PeerGreeting;
+import io.mooring.api.internalpb.RegionStatus;
 import io.mooring.api.util.ReplicaIds;
 import io.mooring.damage.Corruption;
 import io.mooring.log.LogConfig;
@@ -10,6 +11,7 @@ import io.mooring.log.SegmentLog;
 import io.mooring.raft.core.Configuration;
 import io.mooring.simulated.SimFileStore;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -107,6 +109,9 @@ final class SimulatedMember {
 
   /** Contains only the markers of recoveries. */
   DirectoryIds directoryIds = DirectoryIds.getDefaultInstance();
+
+  /** What the region tracker has saved. */
+  List<RegionStatus> savedRegions = List.of();
 
   /** How many recoveries this disk's history includes. Only the checks use this. */
   int recoveries;

@@ -354,7 +354,7 @@ final class SimulatedNetwork {
     }
   }
 
-  private void cut(SimulatedMember from, SimulatedMember to, boolean oneWay) {
+  void cut(SimulatedMember from, SimulatedMember to, boolean oneWay) {
     world.trace.recordEvent(
         oneWay ? "link from %d to %d is cut" : "link between %d and %d is cut", from.id, to.id);
     cutLinks.add(new Link(from.id, to.id));

@@ -12,6 +12,7 @@ import io.mooring.peer.SnapshotSink;
 import io.mooring.peer.SnapshotSource;
 import io.mooring.raft.MemberLinks;
 import io.mooring.raft.RaftDriver;
+import io.mooring.raft.RegionView;
 import io.mooring.raft.SnapshotTransport;
 import io.mooring.raft.core.Message;
 import io.mooring.raft.core.SnapshotMetadata;
@@ -66,6 +67,11 @@ final class SimulatedPeers implements Peers, LeaderClient {
   public long connectedNs(long to) {
     boolean down = world.settings.linksKnow() && world.network.isCut(member.id, to);
     return down ? -1 : world.nowNs();
+  }
+
+  @Override
+  public RegionView regions() {
+    return incarnation.region == null ? RegionView.NONE : incarnation.region.regions();
   }
 
   @Override

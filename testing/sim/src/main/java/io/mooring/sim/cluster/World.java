@@ -24,6 +24,7 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CancellationException;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -58,6 +59,10 @@ final class World implements AutoCloseable {
   final Map<String, Integer> faults = new TreeMap<>();
   int recoveries;
   BooleanSupplier canceled = () -> false;
+
+  /** Assigns regions to the members and read replicas; null in a run without regions. */
+  @Nullable Function<SimulatedMember, String> regions;
+
   private final Path root;
   private final TreeMap<Long, SimulatedMember> members = new TreeMap<>();
   private List<SimulatedMember> memberList = List.of();

@@ -23,6 +23,7 @@
  *
  *   SimulatedNetwork        delivers peer messages, and drops, duplicates and delays them
  *   SimulatedTransfer       sends one Raft snapshot between members
+ *   SimulatedRegion         tracks regions from simulated pings, in runs that have regions
  *   ClientTransport         delivers client requests to members, and their responses
  *   FaultInjector           injects crashes, power failures, partitions, pauses and disk faults
  *   IdleScenarios           scripted faults around announcements and expiries, after the workload

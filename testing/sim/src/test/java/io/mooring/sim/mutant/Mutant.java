@@ -2,6 +2,7 @@ package io.mooring.sim.mutant;
 
 import io.mooring.sim.cluster.CorruptionRun;
 import io.mooring.sim.cluster.MembershipRun;
+import io.mooring.sim.cluster.RegionRun;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
@@ -606,6 +607,93 @@ enum Mutant {
       "long deadlineNs = nowNs + secondsToNanos(ttlSeconds);",
       "long deadlineNs = System.currentTimeMillis() * 1_000_000 + secondsToNanos(ttlSeconds);"),
 
+  // A partitioned region, which a RegionRun finds.
+
+  REGION_LIMIT_TOO_SHORT(
+      "a lost region gets no longer than any other deferral",
+      "G2",
+      "outage.DeferralPolicy",
+      "cut.beganNs() + MAX_REGION_DEFERRAL_NS - nowNs",
+      "cut.beganNs() + MAX_DEFERRAL_NS - nowNs"),
+  REGION_CUT_NOTICED_LATE(
+      "a short lease expires before the leader notices the cut",
+      "G2",
+      "lease.ExpiryGuard",
+      "return waits ? DeferralPolicy.CONTACT_POLL_NS : 0;",
+      "return 0;"),
+  REGION_RETURNS_WITHOUT_TTL(
+      "instances expire as soon as their region returns",
+      "G2",
+      "outage.DeferralPolicy",
+      "healedNs + graceNs - nowNs",
+      "healedNs - nowNs"),
+  REGION_KEEPS_LOCK(
+      "a lost region keeps its locks",
+      "G3",
+      "outage.DeferralPolicy",
+      "return overdue.kind == Kind.LOCK ? 0 :",
+      "return overdue.ttlNs < 0 ? 0 :"),
+  REGION_KEEPS_OTHER_KEYS(
+      "a lost region keeps keys that are not instances",
+      "G3",
+      "read.LeaseKeysReader",
+      "coversAllKeys &= rules",
+      "coversAllKeys |= rules"),
+  REGION_OF_RENEWAL_IGNORED(
+      "the leader does not record where a lease was renewed",
+      "G3",
+      "lease.ExpiryGuard",
+      "renewedIn.set(slot, region);",
+      "renewedIn.set(slot, null);"),
+  REGION_NOT_GUESSED(
+      "a new leader expires the instances that state no region",
+      "G2",
+      "lease.ExpiryGuard",
+      "regions.isEmpty() && renewed == null;",
+      "false;"),
+  REGION_COUNTS_AS_LOST_GROUP(
+      "a cut makes a service look lost in the connected region too",
+      "G3",
+      "lease.ExpiryGuard",
+      "leaveRatios(lease, true);",
+      ""),
+  REGION_NOT_SAVED(
+      "a restart forgets the lost regions",
+      "G2",
+      "outage.RegionTracker",
+      "adopt(storage.saved());",
+      ""),
+  REGION_NOT_SHARED(
+      "the leader keeps the lost regions to itself",
+      "G2",
+      "outage.RegionTracker",
+      "setFromLeader(true)",
+      "setFromLeader(false)"),
+  REGION_ERASED_BY_FORMER_LEADER(
+      "a follower copies the regions from a leader that has restarted",
+      "G2",
+      "outage.RegionTracker",
+      "ping.getRegions().getFromLeader() &&",
+      ""),
+  REGION_LIMIT_RESTARTS(
+      "the limit starts again with each leader",
+      "G3",
+      "outage.RegionTracker",
+      "nowNs - region.getLostAgeNs()",
+      "nowNs"),
+  REGION_NEVER_FORGOTTEN(
+      "a region that never returns stays lost",
+      "G3",
+      "outage.RegionTracker",
+      "ageNs(cut) >= DeferralPolicy.MAX_REGION_DEFERRAL_NS ||",
+      "ageNs(cut) < 0 ||"),
+  REGION_LOST_BY_SHUTDOWN(
+      "a region that shuts down cleanly counts as lost",
+      "G3",
+      "outage.RegionTracker",
+      "return heard != null && heard.stoppedCleanly;",
+      "return false;"),
+
   // Members that come and go, which a MembershipRun finds.
 
   ANY_DIRECTORY(
@@ -722,7 +810,10 @@ enum Mutant {
     if (compareTo(MINORITY_OUTVOTES) >= 0) {
       return CorruptionRun.class;
     }
-    return compareTo(ANY_DIRECTORY) >= 0 ? MembershipRun.class : null;
+    if (compareTo(ANY_DIRECTORY) >= 0) {
+      return MembershipRun.class;
+    }
+    return compareTo(REGION_LIMIT_TOO_SHORT) >= 0 ? RegionRun.class : null;
   }
 
   @Override

@@ -83,6 +83,9 @@ enum Condition {
    */
   READ_REPLICA,
 
+  /** The read replica, or else the remote member, is in a region of its own, which is cut off. */
+  REMOTE_REGION,
+
   NO_GATEWAY(Api.GATEWAY, Api.CONSOLE),
   NO_CONSOLE(Api.CONSOLE),
   NO_CATALOG(Api.CATALOG, Api.EUREKA, Api.CONSUL, Api.DNS),

@@ -123,7 +123,7 @@ final class Day implements AutoCloseable {
     if (isReplica(member)) {
       flags.add("--read-replica");
     }
-    flags.add("--region=" + region());
+    flags.add("--region=" + regionOf(member));
     Stream.of(Api.values()).forEach(api -> flags.addAll(api.flags(this, member)));
     Program program =
         Program.mooring(ENGINES.get(member), flags.toArray(String[]::new)).withJvmFlags("-Xmx256m");
@@ -224,8 +224,13 @@ final class Day implements AutoCloseable {
     return process == members().size();
   }
 
+  /** Returns the member whose clients are in the {@link Condition#REMOTE_REGION}. */
+  int remoteRegionMember() {
+    return isUnder(Condition.READ_REPLICA) ? FOLLOWER : REMOTE;
+  }
+
   /** Returns the process that a member's clients connect to. */
-  private int servedBy(int member) {
+  int servedBy(int member) {
     return member == FOLLOWER && isUnder(Condition.READ_REPLICA) ? members().size() : member;
   }
 
@@ -243,9 +248,11 @@ final class Day implements AutoCloseable {
     return conditions.stream().anyMatch(condition -> condition.prevents(operation));
   }
 
-  /** Returns the region of every process, which is empty unless there is a read replica. */
-  String region() {
-    return isUnder(Condition.READ_REPLICA) ? "eu" : "";
+  /** Returns the region of a process, which is empty for all but the remote region's. */
+  String regionOf(int process) {
+    return isUnder(Condition.REMOTE_REGION) && process == servedBy(remoteRegionMember())
+        ? "remote"
+        : "";
   }
 
   boolean serves(Api api) {

@@ -7,6 +7,7 @@ import static io.mooring.it.day.Condition.NO_HTTP_API;
 import static io.mooring.it.day.Condition.NO_NEW_CONNECTIONS;
 import static io.mooring.it.day.Condition.OUTBOUND_FIREWALL;
 import static io.mooring.it.day.Condition.READ_REPLICA;
+import static io.mooring.it.day.Condition.REMOTE_REGION;
 import static io.mooring.it.day.Condition.SLOW_LINK;
 import static io.mooring.it.day.Condition.SMALL_HEAP;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -43,7 +44,14 @@ class OrdinaryDayIT {
 
   private static final List<List<Condition>> COMBINED =
       List.of(
-          List.of(SLOW_LINK, OUTBOUND_FIREWALL, MUTUAL_TLS, LEARNER, READ_REPLICA, LOW_FILE_LIMIT),
+          List.of(
+              SLOW_LINK,
+              OUTBOUND_FIREWALL,
+              MUTUAL_TLS,
+              LEARNER,
+              READ_REPLICA,
+              REMOTE_REGION,
+              LOW_FILE_LIMIT),
           List.of(NO_NEW_CONNECTIONS, NO_HTTP_API, SMALL_HEAP));
 
   /** The second of the gate's runs, with a read replica. */
@@ -100,6 +108,10 @@ class OrdinaryDayIT {
               step.name(), "%s ms, %s of %s bytes".formatted(elapsedMs, bytes, budget));
           assertThat(bytes).as("bytes between members").isLessThanOrEqualTo(budget);
         },
-        () -> assertThat(timeouts.traces()).as("timeouts").isEmpty());
+        () -> {
+          if (!step.causesTimeouts(day)) {
+            assertThat(timeouts.traces()).as("timeouts").isEmpty();
+          }
+        });
   }
 }

@@ -367,13 +367,13 @@ enum Step {
     void run(Day day) {
       ServiceInstance far =
           ServiceInstance.builder("maps", "http://127.0.0.1:1").metadata("region", "asia").build();
+      String region = day.regionOf(day.servedBy(FOLLOWER));
       Instance near = register(day, Api.GRPC, FOLLOWER, "maps", ALL_DAY);
       try (Registration registration = day.store(LEADER).register(far);
           Discovery maps = day.store(FOLLOWER).discover("maps")) {
         assertThat(maps.instances())
             .map(ServiceInstance::region)
-            .hasSameElementsAs(
-                day.region().isEmpty() ? List.of("", "asia") : List.of(day.region()));
+            .hasSameElementsAs(region.isEmpty() ? List.of("", "asia") : List.of(region));
         near.deregister().run();
         await("failover").until(maps::instances, List.of(far)::equals);
       }
@@ -514,6 +514,71 @@ enum Step {
       // As in etcd, a learner rejects the request.
       assertThat(exitCode).as(defrag.err()).isEqualTo(day.isUnder(Condition.LEARNER) ? 1 : 0);
     }
+  },
+
+  /**
+   * A region is cut off for longer than a TTL. Its lock expires, but its instances stay, whichever
+   * API registered them. Instances that crash in the leader's region measure the time.
+   */
+  CUT_OFF_A_REGION {
+    @Override
+    boolean causesTimeouts(Day day) {
+      return day.isUnder(Condition.REMOTE_REGION);
+    }
+
+    @Override
+    void run(Day day) {
+      if (!day.isUnder(Condition.REMOTE_REGION)) {
+        return;
+      }
+      int member = day.remoteRegionMember();
+      List<WatchEvent> events = new CopyOnWriteArrayList<>();
+      ScheduledExecutorService clients = new ScheduledThreadPoolExecutor(8);
+      try (Watcher watcher = watch(day, LEADER, "/services/far/", events)) {
+        for (Api api : day.enabled(Api.REGISTERING)) {
+          Runnable renew = register(day, api, member, "far", TTL).renew();
+          var _ = clients.scheduleWithFixedDelay(() -> tryRenew(renew), 0, 1, TimeUnit.SECONDS);
+        }
+        long lease = grant(day, member, TTL);
+        String lock = "/locks/far/" + Long.toHexString(lease);
+        day.store(member).execute(Put.of(lock, "").withLease(lease));
+
+        day.net().isolate(day.servedBy(member));
+        awaitRegionUp(day, 0);
+        String duringCut = awaitCrashedInstance(day, events);
+        assertThat(day.store(LEADER).get(lock)).isEmpty();
+        day.net().heal(false);
+        awaitRegionUp(day, 1);
+        String afterCut = awaitCrashedInstance(day, events);
+
+        assertThat(deletedKeys(events)).containsExactly(duringCut, afterCut);
+        assertThat(day.mooring(day.endpoints(), "status")).containsPattern("remote +connected");
+      } finally {
+        clients.shutdownNow();
+      }
+    }
+
+    private void tryRenew(Runnable renew) {
+      try {
+        renew.run();
+      } catch (RuntimeException | AssertionError duringCut) {
+        // The step checks the instance instead.
+      }
+    }
+
+    private void awaitRegionUp(Day day, int up) {
+      await("mooring_region_up " + up)
+          .until(() -> day.metrics(LEADER).total("mooring_region_up") == up);
+    }
+
+    private String awaitCrashedInstance(Day day, List<WatchEvent> events) {
+      int port = day.nextInstancePort();
+      String key = Api.key("far", port);
+      day.store(LEADER)
+          .execute(Put.of(key, Api.value("far", port)).withLease(grant(day, LEADER, TTL)));
+      await("expiry").until(() -> deletedKeys(events).contains(key));
+      return key;
+    }
   };
 
   private static final Duration ALL_DAY = Duration.ofHours(1);
@@ -524,6 +589,11 @@ enum Step {
   private static final String SNAPSHOT_INSTALLED = "installed the Raft snapshot";
 
   abstract void run(Day day) throws Exception;
+
+  /** Returns whether the step injects a fault that members can detect only with a timeout. */
+  boolean causesTimeouts(Day day) {
+    return false;
+  }
 
   private static Instance register(Day day, Api api, int member, String service, Duration ttl) {
     day.expectWrite(member, 2_000);

@@ -21,6 +21,46 @@ enum PlantedBug {
       "List.of(\"\", \"api\")",
       "List.of(\"\", \"api\", \"eureka\")"),
 
+  /** A probe that a cut blocks counts, because the leader has not noticed the cut yet. */
+  G2_PROBE_FAILS_BEFORE_THE_CUT_IS_NOTICED(
+      "it.registry.RegionCutIT#aLostRegionKeepsItsInstancesUntilARecovery",
+      "proxied DOWN",
+      "health.HealthChecker",
+      "!task.isCritical() && task.nextFailureReachesThreshold(probe);",
+      "false;"),
+
+  /** A probed instance that states no region is taken to be near the leader. */
+  G2_PROBE_WITHOUT_A_REGION_COUNTS(
+      "it.registry.RegionCutIT#aLostRegionKeepsItsInstancesUntilARecovery",
+      "unlabeled DOWN",
+      "health.PartitionedChecks",
+      "regions.isEmpty() && mayGuess;",
+      "false;"),
+
+  /** An instance behind a lost read replica is removed. */
+  G2_REMOVAL_BEHIND_A_LOST_REPLICA(
+      "it.registry.RegionCutIT#withoutRegionsALostReplicaPreventsOnlyTheRemoval",
+      "far DOWN",
+      "health.HealthChecker",
+      "|| partitioned.protectsFromRemoval(task)",
+      ""),
+
+  /** A lost region's probe keeps a Consul session alive. */
+  G3_LOST_REGION_KEEPS_A_SESSION(
+      "it.registry.RegionCutIT#aLostRegionKeepsItsInstancesUntilARecovery",
+      "that a session depends on",
+      "health.HealthChecker",
+      "if (kind == DeferralPolicy.Kind.LOCK) {",
+      "if (kind == null) {"),
+
+  /** A recovered cluster waits for the regions of its predecessor. */
+  G3_REGIONS_SURVIVE_A_RECOVERY(
+      "it.registry.RegionCutIT#aLostRegionKeepsItsInstancesUntilARecovery",
+      "after a recovery",
+      "member.RegionFile",
+      "&& stored.getHistory() == history();",
+      ";"),
+
   /** Marking an instance down counts as an ordinary write, which a full store refuses. */
   G3_REMOVAL_WITHOUT_RESERVE(
       "it.registry.model.RegistryModelIT#theDeadLeaveAFullStore",
