@@ -142,6 +142,7 @@ class MetricsManualTest {
                 directory.resolve("m"),
                 "memory",
                 "--metrics=extensive",
+                "--region=any",
                 "--listen-dns=127.0.0.1:0",
                 "--listen-client-urls=http://127.0.0.1:0,https://127.0.0.1:0",
                 "--audit-log=" + directory.resolve("audit.log"),
@@ -175,7 +176,8 @@ class MetricsManualTest {
       return await()
           .pollDelay(Duration.ZERO)
           .until(
-              () -> MetricsPage.get(node.clientPort(), "/metrics"), page -> page.contains("{To="));
+              () -> MetricsPage.get(node.clientPort(), "/metrics"),
+              page -> page.contains("{To=") && page.contains("{registry_region="));
     }
   }
 
