@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * <p>Spring Cloud Consul registers an application under <em>aliases</em>: {@code pay_api} becomes
  * {@code pay-api}, and its management port {@code pay-api-management}. An alias such as {@code
  * user-management} can also be a real neighbor, so a role covers an alias only while no other
- * service role in the namespace has that name or alias.
+ * service role in the namespace has that name or alias; see also {@link RunningNeighbors}.
  *
  * @param callees the services that it calls; {@link #ALL} stands for a namespace's services
  */
@@ -43,7 +43,7 @@ record ServicePermissions(ServiceName service, List<ServiceName> callees) {
   /** The configuration that every Spring application reads. */
   private static final String SHARED_CONFIG = "application";
 
-  private static final String MANAGEMENT_SUFFIX = "-management";
+  static final String MANAGEMENT_SUFFIX = "-management";
 
   /** Consul's own convention for leader election is {@code service/NAME/leader}. */
   private static final List<String> LOCK_DIRECTORIES =
@@ -78,6 +78,17 @@ record ServicePermissions(ServiceName service, List<ServiceName> callees) {
     Map<KeyRange, Permission> byRange = new LinkedHashMap<>();
     all.forEach(permission -> byRange.put(permission.keys(), permission));
     return byRange;
+  }
+
+  /** Returns the aliases that the role would cover if the service had no neighbors. */
+  Stream<ServiceName> aliases() {
+    Stream<ServiceName> own =
+        namesOf(service.name()).skip(1).map(name -> new ServiceName(service.namespace(), name));
+    Stream<ServiceName> ofCallees =
+        callees.stream()
+            .filter(it -> !it.name().equals(ALL) && !it.name().equals(normalize(it.name())))
+            .map(it -> new ServiceName(it.namespace(), normalize(it.name())));
+    return Stream.concat(own, ofCallees).distinct();
   }
 
   /**

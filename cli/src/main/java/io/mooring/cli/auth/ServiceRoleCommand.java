@@ -14,6 +14,7 @@ import io.mooring.cli.command.UsageException;
 import io.mooring.client.Auth;
 import io.mooring.client.KeyRange;
 import io.mooring.client.Permission;
+import io.mooring.client.internal.ServiceReference;
 import io.mooring.member.bootstrap.RemoteCluster;
 import java.util.ArrayList;
 import java.util.List;
@@ -72,7 +73,17 @@ final class ServiceRoleCommand extends AdminCommand {
         new RoleUpdate(auth, Namespaces.role(service), users, invocation, isJsonOutput());
     ServiceNameCheck.warn(cluster, service, callees, invocation);
     List<String> roles = await(auth.roles());
-    Map<KeyRange, Permission> permissions = wanted.byRange(roles);
+    List<String> neighbors = new ArrayList<>(roles);
+    for (ServiceName alias : wanted.aliases().toList()) {
+      if (!roles.contains(Namespaces.role(alias)) && RunningNeighbors.isNeighbor(cluster, alias)) {
+        neighbors.add(Namespaces.role(alias));
+        invocation.printError(
+            ("warning: the role omits the alias %s, because a running service has that name; give"
+                    + " that service its own role")
+                .formatted(SafeText.of(alias.name())));
+      }
+    }
+    Map<KeyRange, Permission> permissions = wanted.byRange(neighbors);
     wanted.reclaimAliases(auth, roles).forEach(it -> invocation.err().println(SafeText.of(it)));
     update.grant(permissions.values());
     update.retain(permissions.keySet());
@@ -88,6 +99,10 @@ final class ServiceRoleCommand extends AdminCommand {
   }
 
   private ServiceName parseCallee(String text) {
+    if (ServiceReference.isQualified(text)) {
+      throw UsageException.invalid(
+          "calls", text, "must be NAME or NAMESPACE/NAME, not the host name that callers use");
+    }
     int slash = text.indexOf('/');
     Namespace calleeNamespace =
         slash < 0 ? namespace.get() : OptionValues.namespace(text.substring(0, slash));
