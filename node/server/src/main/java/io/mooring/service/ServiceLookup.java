@@ -18,25 +18,33 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A permission on that prefix would also reveal {@code payroll}. The lookup therefore needs
  * permission only for the service's directory, and a user who may not read the whole prefix gets
- * just that directory.
+ * just that directory. The same applies to the later pages of such a read.
  *
  * @param prefix the requested range
- * @param directory the prefix with the slash
+ * @param directory its part under the prefix with the slash
  */
 record ServiceLookup(KeyRange prefix, KeyRange directory) {
 
   /** Returns the lookup that a range expresses, or null if it is any other range. */
   static @Nullable ServiceLookup of(ByteString key, ByteString rangeEnd) {
-    if (rangeEnd.size() != key.size() || key.byteAt(key.size() - 1) == '/') {
+    int size = rangeEnd.size();
+    if (size == 0
+        || key.size() < size
+        || key.byteAt(size - 1) == '/'
+        || (key.size() > size && key.byteAt(size) != '/')) {
       return null;
     }
-    String text = key.toString(ISO_8859_1);
+    ByteString prefix = key.substring(0, size);
+    String text = prefix.toString(ISO_8859_1);
     String parent = text.substring(0, text.lastIndexOf('/') + 1);
-    KeyRange prefix = KeyRange.ofPrefix(key);
-    return parent.equals(NamespaceKeys.ofKey(text).serving())
-            && Arrays.equals(prefix.to(), rangeEnd.toByteArray())
-        ? new ServiceLookup(prefix, KeyRange.ofPrefix(ByteString.copyFrom(text + "/", ISO_8859_1)))
-        : null;
+    if (!parent.equals(NamespaceKeys.ofKey(text).serving())
+        || !Arrays.equals(KeyRange.ofPrefix(prefix).to(), rangeEnd.toByteArray())) {
+      return null;
+    }
+    // The character after a slash is 0.
+    ByteString from = key.size() > size ? key : ByteString.copyFrom(text + "/", ISO_8859_1);
+    return new ServiceLookup(
+        KeyRange.of(key, rangeEnd), KeyRange.of(from, ByteString.copyFrom(text + "0", ISO_8859_1)));
   }
 
   /** Returns the range to serve to a user who may read the directory. */

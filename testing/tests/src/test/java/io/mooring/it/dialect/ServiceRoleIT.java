@@ -9,7 +9,9 @@ import io.mooring.api.testing.Covers;
 import io.mooring.base.CapturedLog;
 import io.mooring.cli.Terminal;
 import io.mooring.client.BlockingClient;
+import io.mooring.client.Bytes;
 import io.mooring.client.Get;
+import io.mooring.client.KeyRange;
 import io.mooring.client.MooringClient;
 import io.mooring.client.Put;
 import io.mooring.client.Watch;
@@ -82,6 +84,8 @@ class ServiceRoleIT {
         .containsExactly(prefix + "/a");
     assertThat(firstEvent(root.blocking(), prefix, revision)).isEqualTo(prefix + "-old/a");
     assertThat(firstEvent(caller, prefix, revision)).isEqualTo(prefix + "/a");
+    KeyRange nextPage = KeyRange.between(Bytes.of(prefix + "/0"), KeyRange.prefix(prefix).end());
+    assertThat(caller.execute(Get.of(nextPage)).keyValues()).hasSize(1);
     assertDenied(() -> caller.execute(Get.prefix(prefix + "2")));
     assertDenied(() -> caller.execute(Get.prefix("/namespaces/shop/services/order")));
     assertDenied(() -> caller.execute(Get.prefix("/locks/kratos")));
@@ -115,6 +119,14 @@ class ServiceRoleIT {
     service("user-api-management", "");
     assertThat(register("user_api", "user-api-management")).isEqualTo(403);
     assertThat(register("user_api", "user-api")).isEqualTo(200);
+  }
+
+  @Test
+  void aRoleOmitsAnAliasUnderWhichAnotherServiceIsRunning() {
+    assertThat(register("root", "risk-management")).isEqualTo(200);
+    BlockingClient risk = service("risk", "");
+    assertThat(register("risk", "risk")).isEqualTo(200);
+    assertDenied(() -> risk.get("/services/risk-management/1"));
   }
 
   @Test
