@@ -25,14 +25,19 @@ public record ServiceReference(String service, String namespace, boolean crosses
 
   private static final String SUFFIX = ".ns.mooring";
 
+  /** As in DNS, a final dot is optional. */
+  private static final Pattern RESERVED =
+      Pattern.compile(
+          ".*" + Pattern.quote(SUFFIX) + "\\.?", Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
+
   private static final Pattern QUALIFIED =
       Pattern.compile(
-          "(.+)\\.service\\.([^.]+)" + Pattern.quote(SUFFIX),
+          "(.+)\\.service\\.([^.]+)" + Pattern.quote(SUFFIX) + "\\.?",
           Pattern.CASE_INSENSITIVE | Pattern.DOTALL);
 
   /** Returns whether the name has the suffix that is reserved for qualified names. */
   public static boolean isQualified(String name) {
-    return name.regionMatches(true, name.length() - SUFFIX.length(), SUFFIX, 0, SUFFIX.length());
+    return RESERVED.matcher(name).matches();
   }
 
   /**

@@ -20,6 +20,7 @@ class ServiceReferenceTest {
   @ParameterizedTest
   @CsvSource({
     "ledger.service.pay.ns.mooring, ledger, pay, true",
+    "ledger.service.pay.ns.mooring., ledger, pay, true",
     "user.rpc.service.pay.ns.mooring, user.rpc, pay, true",
     "a.service.service.service.ns.mooring, a.service, service, true",
     "Ledger.SERVICE.Pay.NS.Mooring, Ledger, pay, true",

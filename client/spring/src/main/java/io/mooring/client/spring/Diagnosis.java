@@ -40,7 +40,8 @@ final class Diagnosis {
             ? "the user named in the client certificate"
             : "user " + settings.username();
     return "permission denied: %s needs permission to %s".formatted(user, access)
-        + ". Grant it with `mooring role grant-permission`";
+        + ". Check mooring.namespace, or grant it with `mooring auth service` or `mooring role"
+        + " grant-permission`";
   }
 
   private static String explainAuthenticationFailure(MooringProperties settings) {
