@@ -28,6 +28,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the clients that watch a service, across all members and read replicas. A Java client that
@@ -82,15 +83,13 @@ public final class ServiceWatchers {
 
   private Future<JsonObject> localWatchers(
       Loop caller, Namespace namespace, String service, List<KeyRange> keys) {
-    KeyRange overrideKeys = prefixRange(namespace.keys().overrides());
     List<Future<List<WatchingStream>>> perHub = new ArrayList<>();
     for (WatchHub hub : hubs) {
       Promise<List<WatchingStream>> found = caller.promise();
       perHub.add(found.future());
       hub.loop()
           .execute(() ->
-              found.complete(
-                  WatchingStream.of(hub, keys, range -> overrideKeys.contains(range.from()))));
+              found.complete(WatchingStream.of(hub, keys, range -> overrideOwner(range) != null)));
     }
     return Future.all(perHub)
         .map(done -> {
@@ -114,11 +113,22 @@ public final class ServiceWatchers {
     return http.watchers().filter(watcher -> watcher.interest().includes().test(service)).toList();
   }
 
+  /** Returns the service whose overrides a range watches, in any namespace, or null. */
+  private static @Nullable ServiceName overrideOwner(KeyRange range) {
+    String key = new String(range.from(), UTF_8);
+    NamespaceKeys keys = NamespaceKeys.ofKey(key);
+    return key.startsWith(keys.overrides())
+        ? new ServiceName(
+            Namespace.of(keys.name()), key.substring(keys.overrides().length()).split("/", 2)[0])
+        : null;
+  }
+
+  /** An application in another namespace is named {@code NAMESPACE/SERVICE}. */
   private static JsonObject row(WatchingStream stream, Namespace namespace, List<KeyRange> keys) {
-    int start = namespace.keys().overrides().length();
     List<String> registeredServices =
         stream.others().stream()
-            .map(range -> new String(range.from(), UTF_8).substring(start).split("/", 2)[0])
+            .flatMap(range -> Stream.ofNullable(overrideOwner(range)))
+            .map(it -> (it.namespace().equals(namespace) ? "" : it.namespace() + "/") + it.name())
             .distinct()
             .limit(MAX_ROWS)
             .toList();
@@ -199,13 +209,18 @@ public final class ServiceWatchers {
         });
   }
 
+  private static KeyRange instancesOf(String application, Namespace namespace) {
+    int slash = application.indexOf('/');
+    Namespace owner = slash < 0 ? namespace : Namespace.of(application.substring(0, slash));
+    return prefixRange(
+        NamespaceKeys.prefix(owner.keys().serving(), application.substring(slash + 1)));
+  }
+
   private static JsonObject redact(
       JsonObject row, Namespace namespace, CatalogueService.AuthorizedCaller reader) {
     List<Object> services =
         row.getJsonArray("services").stream()
-            .filter(name ->
-                reader.mayRead(
-                    prefixRange(NamespaceKeys.prefix(namespace.keys().serving(), name.toString()))))
+            .filter(name -> reader.mayRead(instancesOf(name.toString(), namespace)))
             .toList();
     boolean root =
         Authorizer.isRoot(

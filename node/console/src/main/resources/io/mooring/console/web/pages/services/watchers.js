@@ -46,7 +46,9 @@ export function watchersCard(list) {
 
 /** @param {Watcher} watcher */
 function application({ services, user, byName }) {
-  const names = services.map((name, i) => html`${i ? ', ' : ''}<a href=${serviceLink(name)}>${name}</a>`);
+  // A name with a slash is in another namespace, and links stay in the selected one.
+  const link = (/** @type {string} */ name) => (name.includes('/') ? name : html`<a href=${serviceLink(name)}>${name}</a>`);
+  const names = services.map((name, i) => html`${i ? ', ' : ''}${link(name)}`);
   const notes = [user && `user ${user}`, !byName && 'watches all services'].filter(Boolean).join(', ');
   return html`${names.length ? names : 'Not registered'} <span class="muted">${notes}</span>`;
 }
