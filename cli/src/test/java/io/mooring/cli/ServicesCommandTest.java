@@ -259,6 +259,8 @@ class ServicesCommandTest {
     terminal.output("user add root:p");
     terminal.output("user add ann:p");
     terminal.output("auth namespace pay");
+    terminal.output("role add custom");
+    terminal.output("role grant-permission custom readwrite /namespaces/legacy/ --prefix");
     terminal.output("auth service cart -n shop --grant ann");
     terminal.output("auth enable");
     List<String> listings =
@@ -266,7 +268,10 @@ class ServicesCommandTest {
             "services", "services --departed", "services cart --watchers", "ls", "get / --prefix");
     for (String command : listings) {
       terminal.output(command + " -n pay --user root:p");
-      assertThat(terminal.run(command + " -n paay --user root:p")).as(command).isEqualTo(3);
+      terminal.output(command + " -n legacy --user root:p");
+      assertThat(terminal.run(command + " -n paay --user root:p"))
+          .as(command)
+          .isEqualTo(command.startsWith("get") ? 0 : 3);
       assertThat(terminal.err().lines().toList().getLast())
           .startsWith("mooring: no such namespace: paay; did you mean pay?");
       assertThatThrownBy(() -> terminal.run(command + " -n pay --user ann:p"), command)
@@ -290,6 +295,10 @@ class ServicesCommandTest {
                   .isEqualTo("APPLICATION USER ADDRESS WATCHES\nshop - 127.0.0.1 this service\n"));
       assertThat(listed("services pay --watchers", "address")).containsExactly("127.0.0.1");
       assertThat(listed("services payments --watchers", "address")).isEmpty();
+
+      terminal.output("auth namespace bank");
+      shop.blocking().discover("ledger.service.bank.ns.mooring");
+      assertThat(terminal.output("services ledger -n bank --watchers")).contains("default/shop");
     }
     assertThatThrownBy(() -> terminal.run("services --watchers")).hasMessageContaining("NAME");
   }

@@ -39,7 +39,8 @@ record NamespaceAccess(
     Batches.call(candidates, auth::permissionsOf)
         .forEach((role, permissions) -> {
           boolean writes = permissions.stream().anyMatch(it -> writesTo(it, keys));
-          long inside = permissions.stream().filter(it -> encloses(keys, it.keys())).count();
+          long inside =
+              permissions.stream().filter(it -> Namespaces.encloses(keys, it.keys())).count();
           if (namespace.name().equals(Namespaces.ofRole(role))
               || (writes && inside == permissions.size())) {
             roles.add(role);
@@ -64,10 +65,5 @@ record NamespaceAccess(
   private static boolean writesTo(Permission permission, KeyRange keys) {
     return permission.access() != Permission.Access.READ
         && Namespaces.overlap(permission.keys(), keys);
-  }
-
-  /** Returns whether a range starts in a prefix, and stops before the first key after it. */
-  private static boolean encloses(KeyRange prefix, KeyRange range) {
-    return prefix.contains(range.start()) && !range.contains(prefix.end());
   }
 }

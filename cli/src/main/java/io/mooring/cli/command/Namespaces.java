@@ -6,6 +6,7 @@ import io.mooring.api.registry.NamespaceKeys;
 import io.mooring.base.StartupException;
 import io.mooring.catalogue.Namespace;
 import io.mooring.catalogue.ServiceName;
+import io.mooring.client.Auth;
 import io.mooring.client.Get;
 import io.mooring.client.KeyRange;
 import io.mooring.client.MooringException;
@@ -22,13 +23,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tells a mistyped namespace from an empty one. Nothing declares a namespace: it exists while it
- * has a key, a quota, or a role created by {@code auth namespace} or {@code auth service}. The
- * default namespace always exists. All methods that take a cluster block.
+ * has a key, a quota, a role created by {@code auth namespace} or {@code auth service}, or a write
+ * permission in any other role. The default namespace always exists. All methods that take a
+ * cluster block.
  */
 public final class Namespaces {
 
   private static final Pattern ROLE =
       Pattern.compile("namespace(?:-reader)?:([^/]+)|service:([^/]+)/[^/]+");
+
+  /** Such a role names its own namespace. Its callees' namespaces may be mistyped. */
+  private static final String BUILT_ROLE = "(namespace(-reader)?|service):.*";
 
   private Namespaces() {}
 
@@ -58,6 +63,11 @@ public final class Namespaces {
   /** Returns all keys of a namespace other than the default one. */
   public static KeyRange keys(Namespace namespace) {
     return KeyRange.prefix(namespace.root() + "/");
+  }
+
+  /** Returns whether a range starts in a prefix, and stops before the first key after it. */
+  public static boolean encloses(KeyRange prefix, KeyRange range) {
+    return prefix.contains(range.start()) && !range.contains(prefix.end());
   }
 
   /** Returns whether two ranges have a key in common. */
@@ -127,18 +137,26 @@ public final class Namespaces {
       if (namespace.isDefault() || hasKeys(cluster, keys(namespace))) {
         return null;
       }
+      Auth auth = cluster.client().auth();
+      List<String> roles = await(auth.roles());
       List<String> known =
-          visibleRoles(cluster).stream()
+          roles.stream()
               .filter(counts)
               .flatMap(role -> Stream.ofNullable(ofRole(role)))
               .filter(NamespaceKeys::isValidName)
               .toList();
       String quota = QuotaScope.ofNamespace(namespace.name()).key();
-      return known.contains(namespace.name()) || (counts.test(quota) && isVisible(cluster, quota))
-          ? null
-          : Hints.choices(namespace.name(), known);
+      boolean exists =
+          known.contains(namespace.name())
+              || (counts.test(quota) && hasKeys(cluster, KeyRange.key(quota)))
+              || roles.stream()
+                  .filter(role -> counts.test(role) && !role.matches(BUILT_ROLE))
+                  .flatMap(role -> await(auth.permissionsOf(role)).stream())
+                  .filter(it -> it.access() != Permission.Access.READ)
+                  .anyMatch(it -> encloses(keys(namespace), it.keys()));
+      return exists ? null : Hints.choices(namespace.name(), known);
     } catch (MooringException e) {
-      return null; // the user may read only a part of it, or there is no leader
+      return null; // only root can tell, and only with a leader
     }
   }
 
@@ -146,24 +164,6 @@ public final class Namespaces {
   public static boolean hasKeys(RemoteCluster cluster, KeyRange keys) {
     Get first = Get.of(keys).keysOnly().limit(1).serializable();
     return !cluster.client().blocking().execute(first).keyValues().isEmpty();
-  }
-
-  private static boolean isVisible(RemoteCluster cluster, String key) {
-    try {
-      return hasKeys(cluster, KeyRange.key(key));
-    } catch (MooringException e) {
-      rethrowUnlessDenied(e);
-      return false;
-    }
-  }
-
-  private static List<String> visibleRoles(RemoteCluster cluster) {
-    try {
-      return await(cluster.client().auth().roles());
-    } catch (MooringException e) {
-      rethrowUnlessDenied(e);
-      return ownRoles(cluster);
-    }
   }
 
   /** Returns the permissions of the user who runs the command. */

@@ -110,8 +110,9 @@ public final class GetCommand extends ClientCommand {
         single || !sortBy.equalsIgnoreCase("key") || isDescending()
             ? client.execute(sorted(get)).keyValues().iterator()
             : client.scan(get).iterator();
+    // As in etcdctl, an empty range is a success, so only the message is added.
     if (!found.hasNext() && Namespaces.reportUnknown(cluster, keys.namespace(), invocation)) {
-      return NOT_FOUND;
+      return single ? NOT_FOUND : 0;
     }
     if (single && !found.hasNext()) {
       invocation.err().println("mooring: no such key: " + SafeText.of(range.start().toArray()));
