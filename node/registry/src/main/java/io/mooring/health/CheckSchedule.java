@@ -101,6 +101,7 @@ final class CheckSchedule {
   /** Catches up with the catalog, and returns the view that the tasks now reflect. */
   CatalogueView catchUp(long nowNs) {
     Set<InstanceName> changed = new HashSet<>();
+    Set<InstanceName> registered = new HashSet<>();
     CatalogueCursor.ChangeConsumer consumer =
         new CatalogueCursor.ChangeConsumer() {
           @Override
@@ -112,13 +113,19 @@ final class CheckSchedule {
           @Override
           public void applyChange(Change change) {
             if (isRelevant(change)) {
-              changed.add(new InstanceName(change.service(), change.instance().id()));
+              InstanceName name = new InstanceName(change.service(), change.instance().id());
+              changed.add(name);
+              if (change.before() == null) {
+                registered.add(name);
+              }
             }
           }
         };
     CatalogueView view = cursor.deliver(consumer);
     nodeCursor.deliver(view, consumer);
     changed.forEach(name -> update(name, view.instance(name), nowNs));
+    registered.forEach(
+        name -> tasks.getOrDefault(name, List.of()).forEach(it -> it.seenNs = nowNs));
     return view;
   }
 

@@ -43,8 +43,8 @@ final class CheckTask {
   /** Whether any probe has received a response since this member took over the checks. */
   boolean hasResponded;
 
-  /** When the latest response arrived. Meaningful only if {@link #hasResponded}. */
-  long respondedNs;
+  /** When the instance last responded or registered; null if not since this member took over. */
+  @Nullable Long seenNs;
 
   /** When a cut first explained a failure; null if the check has passed since. */
   @Nullable Long partitionedSinceNs;
@@ -117,6 +117,7 @@ final class CheckTask {
     criticalSinceNs = nowNs;
     overruled = false;
     hasResponded = false;
+    seenNs = null;
     partitionedSinceNs = null;
     consecutivePasses = 0;
     consecutiveFailures = 0;

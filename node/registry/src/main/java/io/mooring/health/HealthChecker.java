@@ -278,7 +278,7 @@ final class HealthChecker implements LeaderTask.Job {
       unresponsive.recordUnresponsive(task, schedule.catchUp(clock.nowNs()));
     } else {
       task.hasResponded = true;
-      task.respondedNs = clock.nowNs();
+      task.seenNs = clock.nowNs();
       unresponsive.forget(task);
     }
   }

@@ -1,6 +1,7 @@
 package io.mooring.health;
 
 import io.mooring.api.registry.Regions;
+import io.mooring.base.LogThrottle;
 import io.mooring.catalogue.Catalogue;
 import io.mooring.catalogue.CatalogueView;
 import io.mooring.catalogue.Instance;
@@ -22,6 +23,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the checks that a cut between regions may be blocking, and provides the input for {@link
@@ -33,11 +36,14 @@ import java.util.function.BiFunction;
  */
 final class PartitionedChecks {
 
+  private static final Logger LOG = LoggerFactory.getLogger(PartitionedChecks.class);
+
   private final Loop loop;
   private final Clock clock;
   private final Catalogue catalogue;
   private final RegistryVerticle.GuardComponents guard;
   private final BiFunction<CheckTask, CatalogueView, List<InstanceName>> instancesOf;
+  private final LogThrottle logThrottle = new LogThrottle(TimeUnit.MINUTES.toNanos(10));
 
   /**
    * Creates the instance for one event loop.
@@ -90,8 +96,17 @@ final class PartitionedChecks {
    */
   boolean protectsFromRemoval(CheckTask task) {
     boolean isUnresponsive = task.isKnownUnresponsive();
-    return isDeferred(task, locate(task, isUnresponsive || task.check.probe() == null))
-        || (isUnresponsive && isDeferred(task, new Location(view().replicasWithoutRegion(), true)));
+    if (isDeferred(task, locate(task, isUnresponsive || task.check.probe() == null))) {
+      return true;
+    }
+    boolean mayBeBehindReplica =
+        isUnresponsive && isDeferred(task, new Location(view().replicasWithoutRegion(), true));
+    if (mayBeBehindReplica && logThrottle.tryAcquire(clock.nowNs())) {
+      LOG.info(
+          "not removing unresponsive instances, which may be behind a lost read replica; see"
+              + " docs/reference/outages.md#lost-regions");
+    }
+    return mayBeBehindReplica;
   }
 
   private boolean isDeferred(CheckTask task, Location location) {
@@ -111,9 +126,9 @@ final class PartitionedChecks {
         probe == null ? task.check.removeAfterMs() : probe.intervalMs() + probe.timeoutMs();
     return new Overdue(
         Kind.PROBE,
-        task.hasResponded ? History.REGULAR : History.INHERITED,
+        task.seenNs != null ? History.REGULAR : History.INHERITED,
         TimeUnit.MILLISECONDS.toNanos(ttlMs),
-        task.respondedNs,
+        task.seenNs != null ? task.seenNs : 0,
         clock.nowNs() - deadlineNs,
         false);
   }

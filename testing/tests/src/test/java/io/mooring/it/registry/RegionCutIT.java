@@ -42,7 +42,8 @@ class RegionCutIT {
   private static final Duration INTERVAL = Duration.ofMinutes(10);
 
   /** The instances whose probes the tests wait to time out. */
-  private static final Set<String> FALL_SILENT = Set.of("silent", "unlabeled", "far", "dies");
+  private static final Set<String> FALL_SILENT =
+      Set.of("silent", "unlabeled", "far", "dies", "late");
 
   /** The status codes that differ from 200, by instance ID. */
   private final Map<String, Integer> failing = new ConcurrentHashMap<>();
@@ -134,6 +135,8 @@ class RegionCutIT {
             .anyMatch(replica -> replica.isLost()));
     advance(1);
     failing.put("dies", SILENT);
+    failing.put("late", SILENT);
+    register("late", ""); // it never responds, but its registration shows that it is not cut off
     advance(3);
     assertThat(statuses()).containsExactly("far DOWN", "near1 UP", "near2 UP");
     assertThat(status()).doesNotContain("REGION", "region-lost");
@@ -170,7 +173,7 @@ class RegionCutIT {
   }
 
   /** An instance with no region gets metadata that names none, so that no API fills it in. */
-  private void registerProbed(String id, String region) {
+  private void register(String id, String region) {
     String timeout = FALL_SILENT.contains(id) ? "3s" : "30s";
     api("a")
         .call(
@@ -179,6 +182,10 @@ class RegionCutIT {
                     + "'checks':[{'url':'%s','interval':'10m','timeout':'%s','failures':1,"
                     + "'removeAfter':'1m'}]}")
                 .formatted(id, region.isEmpty() ? "elsewhere" : region, probeUrl(id), timeout));
+  }
+
+  private void registerProbed(String id, String region) {
+    register(id, region);
     until(() -> statuses().contains(id + " UP"));
   }
 
