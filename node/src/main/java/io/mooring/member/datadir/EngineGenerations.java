@@ -116,7 +116,7 @@ public final class EngineGenerations implements EngineDirectories {
 
   /** Returns the name of the live generation. */
   public String current() throws IOException {
-    String name = Files.readString(DataFile.CURRENT.in(root)).strip();
+    String name = Files.readString(DataFile.CURRENT.in(root), StandardCharsets.ISO_8859_1).strip();
     if (!NAME.matcher(name).matches()) {
       throw new DamagedDirectoryException(
           root, "member/CURRENT does not name an engine generation");
@@ -303,7 +303,7 @@ public final class EngineGenerations implements EngineDirectories {
     if (!Files.exists(file)) {
       return null;
     }
-    Matcher line = INSTALL_LINE.matcher(Files.readString(file));
+    Matcher line = INSTALL_LINE.matcher(Files.readString(file, StandardCharsets.ISO_8859_1));
     if (!line.matches()) {
       throw new DamagedDirectoryException(root, "member/INSTALL is corrupted");
     }

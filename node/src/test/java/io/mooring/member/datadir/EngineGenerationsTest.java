@@ -33,6 +33,12 @@ class EngineGenerationsTest {
   }
 
   @Test
+  void aPointerThatIsNotTextCountsAsDamage() throws IOException {
+    Files.write(root.resolve("member/CURRENT"), new byte[] {(byte) 0xff});
+    assertThatThrownBy(engines::current).isInstanceOf(DamagedDirectoryException.class);
+  }
+
+  @Test
   @Covers({"R24", "F5"})
   void incompleteSnapshotsAndEnginesAreDeleted() throws IOException {
     Files.writeString(engines.prepareNext().resolve("data"), "half");
