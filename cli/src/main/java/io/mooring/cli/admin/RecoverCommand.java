@@ -73,7 +73,7 @@ public final class RecoverCommand implements Command {
       Survivor survivor = member.survivor();
       String id = Long.toHexString(survivor.identity().memberId());
       String name = survivor.name().isEmpty() ? id : survivor.name();
-      boolean isReplica = survivor.identity().isReplica();
+      boolean isReplica = survivor.isReplica();
       String role = isReplica ? "read replica" : "member";
       boolean needsPeerUrls = peerUrls == null && survivor.needsPeerUrls();
       print(survivor, role, out);

@@ -188,7 +188,8 @@ class ReplicaPromotionTest {
   private Survivor replica(String peerUrl, String memberUrl) {
     Identity identity = new Identity(1, ReplicaIds.newId(new SplittableRandom(1)));
     List<Member> members = List.of(Member.newBuilder().addPeerURLs(memberUrl).build());
-    return new Survivor(directory, identity, "r", EntryId.ZERO, 1, members, List.of(peerUrl), null);
+    return new Survivor(
+        directory, identity, true, "r", EntryId.ZERO, 1, members, List.of(peerUrl), null);
   }
 
   private void start(String name, String... flags) {

@@ -67,6 +67,7 @@ public final class StoppedMember implements AutoCloseable {
    * with the highest term, and then the highest index, has every write that any of them knows to be
    * committed.
    *
+   * @param isReplica whether it is a read replica, or one whose promotion was interrupted
    * @param name empty if the member has never recorded one
    * @param last the last entry in its Raft log
    * @param revision the store's revision after that entry
@@ -77,6 +78,7 @@ public final class StoppedMember implements AutoCloseable {
   public record Survivor(
       Path directory,
       Identity identity,
+      boolean isReplica,
       String name,
       EntryId last,
       long revision,
@@ -86,7 +88,7 @@ public final class StoppedMember implements AutoCloseable {
 
     /** Whether a promotion would give it only loopback URLs, although the members had others. */
     public boolean needsPeerUrls() {
-      return identity.isReplica()
+      return isReplica
           && isLocal(peerUrls)
           && others.stream().anyMatch(member -> !isLocal(member.getPeerURLsList()));
     }
@@ -328,6 +330,7 @@ public final class StoppedMember implements AutoCloseable {
     return new Survivor(
         directory.root(),
         identity,
+        identity.isReplica() || (listed == null && directory.hasPromotionMarker()),
         name,
         last,
         state.revision(),

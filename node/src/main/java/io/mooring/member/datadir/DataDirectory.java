@@ -314,6 +314,11 @@ public final class DataDirectory implements AutoCloseable {
     updateFormatFiles();
   }
 
+  /** Returns whether the member has not started since {@link #promoteReplica}. Blocks. */
+  public boolean hasPromotionMarker() {
+    return Files.exists(DataFile.PROMOTED.in(root));
+  }
+
   /** Returns whether this is the first startup since {@link #promoteReplica}, only once. Blocks. */
   public boolean clearPromotionMarker() {
     return DataFile.PROMOTED.in(root).toFile().delete();
