@@ -57,7 +57,7 @@ class Permit {
     releases = all;
     try {
       return rest.get().andThen(_ -> all.forEach(Runnable::run));
-    } catch (RuntimeException e) {
+    } catch (RuntimeException | Error e) {
       all.forEach(Runnable::run);
       return Future.failedFuture(e);
     }
