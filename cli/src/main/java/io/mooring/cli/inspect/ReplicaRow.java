@@ -32,8 +32,12 @@ record ReplicaRow(JsonObject json) {
     return json.getString("name");
   }
 
+  String id() {
+    return json.getString("id");
+  }
+
   boolean hasId(long id) {
-    return Long.toHexString(id).equals(json.getString("id"));
+    return Long.toHexString(id).equals(id());
   }
 
   private String endpoint() {

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
@@ -196,13 +197,25 @@ public final class StatusCommand extends ClientCommand {
 
   /**
    * Prefers the leader's list, because the other members measure the lag against their own state.
+   * Without a leader, a replica may list only itself, so every endpoint is asked.
    */
   private static Topology readTopology(RemoteCluster cluster, List<MemberReport> reports) {
-    return reports.stream()
-        .filter(report -> report.status != null)
-        .max(Comparator.comparing(MemberReport::isLeader).thenComparing(MemberReport::hasLeader))
-        .map(report -> new PublicPages(cluster, report.url).readTopology())
-        .orElse(Topology.UNKNOWN);
+    List<Topology> topologies =
+        reports.stream()
+            .filter(report -> report.status != null)
+            .sorted(
+                Comparator.comparing(MemberReport::isLeader)
+                    .thenComparing(MemberReport::hasLeader)
+                    .reversed())
+            .limit(reports.stream().anyMatch(MemberReport::hasLeader) ? 1 : reports.size())
+            .map(report -> new PublicPages(cluster, report.url).readTopology())
+            .toList();
+    if (topologies.isEmpty()) {
+      return Topology.UNKNOWN;
+    }
+    Map<String, ReplicaRow> byId = new LinkedHashMap<>();
+    topologies.forEach(each -> each.replicas().forEach(row -> byId.putIfAbsent(row.id(), row)));
+    return new Topology(List.copyOf(byId.values()), topologies.getFirst().regions());
   }
 
   /** Queries the status of the members at these URLs concurrently. */

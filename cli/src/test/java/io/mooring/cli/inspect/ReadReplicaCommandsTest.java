@@ -91,6 +91,14 @@ class ReadReplicaCommandsTest {
     assertThat(MetricsPage.get(cluster.clientPort("r1"), "/metrics"))
         .contains("mooring_is_read_replica 1")
         .doesNotContain("mooring_failure_tolerance");
+
+    cluster.member("r2").partitionFrom(Set.of(cluster.id("a")));
+    TestCluster.until(() -> cluster.member("r2").leaderId() == 0);
+    Terminal region = new Terminal();
+    region.run(
+        "status --endpoints 127.0.0.1:%s,127.0.0.1:%s"
+            .formatted(cluster.clientPort("r1"), cluster.clientPort("r2")));
+    assertThat(region.out()).startsWith("REPLICA").contains("\nr1 ", "\nr2 ");
   }
 
   private void assertTopCountsR2(String endpoint) {
