@@ -127,7 +127,7 @@ final class Readiness
 
   private synchronized void report(long checkEpoch, Status newStatus, String reason) {
     if (checkEpoch == epoch && newStatus != status) {
-      LOG.log(Level.INFO, "Instance status in Mooring is " + newStatus + ": " + reason);
+      LOG.log(Level.INFO, "Instance status is " + newStatus + ": " + reason);
       status = newStatus;
       listener.accept(newStatus);
     }
