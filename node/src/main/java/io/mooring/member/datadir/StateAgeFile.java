@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * had applied by a certain time. Older releases ignore it. All methods block.
  *
  * <pre>
+ *   format=1
  *   index=0000000000000001207
  *   unix-ms=0000001799524459000
  * </pre>
@@ -25,10 +26,15 @@ import org.jspecify.annotations.Nullable;
  */
 public record StateAgeFile(long index, long unixMs) {
 
-  /** Reads a data directory's file, or returns null if it is missing or unreadable. */
+  private static final String FORMAT = "1";
+
+  /** Reads a data directory's file, or returns null if it is missing, unreadable or newer. */
   public static @Nullable StateAgeFile read(Path root) {
     try {
       Map<String, String> values = StateFile.read(DataFile.STATE_AGE.in(root)).values();
+      if (!FORMAT.equals(values.get("format"))) {
+        return null;
+      }
       return new StateAgeFile(
           Long.parseLong(values.getOrDefault("index", "")),
           Long.parseLong(values.getOrDefault("unix-ms", "")));
@@ -39,7 +45,11 @@ public record StateAgeFile(long index, long unixMs) {
 
   /** Creates or overwrites a data directory's file. */
   public void write(Path root) throws IOException {
-    StateFile file = new StateFile().add("index", padded(index)).add("unix-ms", padded(unixMs));
+    StateFile file =
+        new StateFile()
+            .add("format", FORMAT)
+            .add("index", padded(index))
+            .add("unix-ms", padded(unixMs));
     try (FileChannel channel =
         FileChannel.open(
             DataFile.STATE_AGE.in(root),
