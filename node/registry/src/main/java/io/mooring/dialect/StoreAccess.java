@@ -71,6 +71,11 @@ public final class StoreAccess {
     return access.authorizeLocal(requester.context(), () -> Access.reading(keys.range()));
   }
 
+  /** See {@link AccessControl#isLeader}. */
+  public boolean isLeader() {
+    return access.isLeader();
+  }
+
   /** Returns whether the requester may read the keys. Fails if it cannot be authenticated. */
   public Future<Boolean> mayRead(Requester requester, Keys keys) {
     return requireRead(requester.tentative(), keys)

@@ -109,6 +109,11 @@ public final class AccessControl {
         : Future.succeededFuture(consensus.view());
   }
 
+  /** Returns whether this member believes that it is the leader. */
+  public boolean isLeader() {
+    return consensus.status().leaderId() == memberId;
+  }
+
   private boolean isLeaderWithUnappliedEntries() {
     RaftStatus status = consensus.status();
     return status.leaderId() == memberId && status.lastIndex() > status.appliedIndex();

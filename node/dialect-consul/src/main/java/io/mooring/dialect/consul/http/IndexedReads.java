@@ -150,8 +150,10 @@ public final class IndexedReads {
    */
   private HttpReply toReply(ConsulRequest call, IndexedResult response) {
     boolean knowsLeader = registry.leaderId() != 0;
+    boolean isCurrent =
+        knowsLeader && (call.mode() != ReadMode.STALE || registry.store().isLeader());
     // For an unknown age, this is the largest duration, which is also what Consul reports.
-    long ageNs = knowsLeader && call.mode() != ReadMode.STALE ? 0 : registry.stateAgeNs();
+    long ageNs = isCurrent ? 0 : registry.stateAgeNs();
     return response
         .toReply()
         .with("X-Consul-Index", Long.toString(Math.max(1, response.index())))
