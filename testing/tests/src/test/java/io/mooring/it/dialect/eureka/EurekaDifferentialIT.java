@@ -69,6 +69,9 @@ class EurekaDifferentialIT {
         MooringCluster cluster = MooringCluster.builder().eureka().start()) {
       eureka = new JsonClient(server.url());
       mooring = new JsonClient(cluster.member(0).eurekaUrl());
+      // Otherwise only the last sequence would compare hash codes, and a periodic resync, which
+      // depends on the time of day, could cover all of it.
+      cluster.advance(Duration.ofSeconds(100));
       for (int sequence = 0; sequence < SEQUENCES; sequence++) {
         calls = new RandomCalls(seed * 1_000_003 + sequence * 7_919L, sequence);
         runSequence();
