@@ -263,6 +263,7 @@ enum Step {
     @Override
     void run(Day day) {
       String root = "/namespaces/team/";
+      day.mooring(day.endpoints(), "auth namespace team");
       day.mooring(day.endpoints(), "quota set -n team --keys 1");
       day.mooring(day.endpoints(), "quota set -n team /second --writes 100"); // lifts no limit
       for (int member : VOTERS) {
@@ -278,6 +279,7 @@ enum Step {
       }
       day.mooring(day.endpoints(), "quota delete -n team");
       day.mooring(day.endpoints(), "quota delete -n team /second");
+      day.mooring(day.endpoints(), "role delete namespace:team");
     }
   },
 
@@ -306,11 +308,13 @@ enum Step {
           .forEach(command -> day.mooring(day.endpoints(), command));
       long lease = grant(day, REMOTE, ALL_DAY);
       day.store(REMOTE).execute(Put.of("/namespaces/gone/job", "").withLease(lease));
+      // A follower needs a new connection to ask the leader for a lease's keys.
+      List<String> endpoints =
+          day.prevents(Operation.QUERY_PEERS) ? List.of(day.url(LEADER)) : day.endpoints();
       assertThat(
-              new Terminal()
-                  .output("namespace delete gone --confirm gone", day.options(day.endpoints())))
+              new Terminal().output("namespace delete gone --confirm gone", day.options(endpoints)))
           .contains("keys: 1", "leases: 1", "quotas: namespace gone", "users: gone");
-      assertThat(BlockingClient.await(day.client(FOLLOWER).leases().get(lease))).isEmpty();
+      assertThat(BlockingClient.await(day.client(LEADER).leases().get(lease))).isEmpty();
       assertThat(new Terminal().run("namespace delete gone", day.options(day.endpoints())))
           .isEqualTo(3);
     }
