@@ -44,7 +44,8 @@ class ShippedSettingsIT {
 
   private static final Pattern OF_THE_MACHINE =
       Pattern.compile(
-          "name|initial-.*|.*-(urls|dir|file|auth|networks)|audit-log|force-new-cluster|read-replica");
+          "name|initial-.*|.*-(urls|dir|file|auth|networks)|audit-log|force-new-cluster"
+              + "|read-replica");
 
   /** Returns each distinct configuration with each engine. */
   static Stream<Arguments> configurations() throws IOException {
