@@ -33,7 +33,7 @@ class NamespacesPageTest {
       root.output("put -n shop /services/orders/1 {} --ttl 1h");
       String page = Sources.read(Sources.root().resolve("docs/guides/namespaces.md"));
       List<MatchResult> examples = EXAMPLE.matcher(page).results().toList();
-      assertThat(examples).hasSizeGreaterThan(7);
+      assertThat(examples).hasSizeGreaterThan(8);
       for (MatchResult example : examples) {
         String command = example.group(1);
         if (command.startsWith("namespace delete")) {
