@@ -358,7 +358,7 @@
 # IP address and port, or an https URL, on which to serve the Consul API. If empty, the API is disabled.
 #listen-consul:
 
-# Namespace for Consul API requests that do not specify one.
+# Namespace of the Consul API listener.
 #consul-namespace: default
 
 # Datacenter name that the Consul API reports. There is only one datacenter.
@@ -370,7 +370,7 @@
 # IP address and port, or an https URL, on which to serve the Eureka API. If empty, the API is disabled.
 #listen-eureka:
 
-# Namespace for Eureka API requests that do not specify one.
+# Namespace of the Eureka API listener.
 #eureka-namespace: default
 
 # Comma-separated URLs of all Eureka servers to replicate instances with.

@@ -751,7 +751,7 @@ public final class FlagCatalogue {
         name + "-namespace",
         Kind.TEXT,
         "default",
-        "Namespace for " + api + " requests that do not specify one.");
+        "Namespace of the " + api + " listener.");
     for (DialectFlags.Option option : dialect.options()) {
       addFlag(name + "-" + option.name(), option.kind(), option.defaultValue(), option.help());
     }
