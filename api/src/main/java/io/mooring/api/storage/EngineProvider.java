@@ -17,7 +17,8 @@ public interface EngineProvider {
 
   /**
    * Returns the format version that the engine writes. The engine opens this version and older
-   * ones.
+   * ones. Increase it when older versions of the engine can no longer read the files, so that a
+   * member with such a version fails to start.
    */
   int formatVersion();
 
@@ -77,7 +78,8 @@ public interface EngineProvider {
   /**
    * Opens the store in the configured directory, or creates it if the directory is empty. If a file
    * is missing or incomplete, the other files must be left as usable as they were, because the
-   * operator may restore it.
+   * operator may restore it. May be called while another store is open, because a member loads a
+   * Raft snapshot into a second directory.
    */
   MvccEngine open(EngineConfig config);
 

@@ -17,6 +17,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Handles the differences between Netty's BoringSSL and the JDK's TLS, whose handshakes are several
  * times more expensive.
+ *
+ * <p>BoringSSL signs a TLS 1.2 handshake with SHA-1 if the client offers nothing else. Netty has no
+ * option to prevent this.
  */
 final class BoringSsl {
 
