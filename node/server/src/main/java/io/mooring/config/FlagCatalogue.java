@@ -747,11 +747,7 @@ public final class FlagCatalogue {
         "IP address and port, or an https URL, on which to serve the "
             + api
             + ". If empty, the API is disabled.");
-    addFlag(
-        name + "-namespace",
-        Kind.TEXT,
-        "default",
-        "Namespace of the " + api + " listener.");
+    addFlag(name + "-namespace", Kind.TEXT, "default", "Namespace of the " + api + " listener.");
     for (DialectFlags.Option option : dialect.options()) {
       addFlag(name + "-" + option.name(), option.kind(), option.defaultValue(), option.help());
     }
