@@ -24,6 +24,21 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * no system or security properties, adds no shutdown hook, never exits the process, and logs only
  * through SLF4J. It has its own threads and its own Vert.x instance, which keep the JVM alive until
  * the member is closed. A JVM may run any number of members.
+ * Native libraries, and the two daemon threads of LMDB's Java binding, remain until the JVM exits.
+ *
+ * <p>The standalone server makes these JVM-wide changes, which an application may want to copy:
+ *
+ * <ul>
+ *   <li>It sets the security properties {@code networkaddress.cache.ttl} and {@code
+ *       networkaddress.cache.negative.ttl} to 0. Otherwise, it takes up to 30 s longer to find a
+ *       member whose address has changed.
+ *   <li>It sets {@code jdk.tls.server.disableExtensions=server_name}. Otherwise, TLS handshakes
+ *       fail for host names that contain an underscore.
+ *   <li>It sets {@code jdk.tls.maxHandshakeMessageSize=262144}, to accept certificate chains larger
+ *       than 32 KiB.
+ *   <li>It adds a security provider, to accept certificates that otherwise only Go accepts, such as
+ *       those with an empty issuer.
+ * </ul>
  *
  * <p>All methods may be called on any thread. {@link #start} and {@link #close} block.
  */

@@ -35,6 +35,20 @@ import java.util.function.Function;
  *
  * <p><b>Callbacks</b>, including those attached to futures, run on client threads that do none of
  * the client's I/O, so they may block. See {@link ClientBuilder#executor}.
+ *
+ * <p><b>A restore</b> that loses writes which the client has seen ends its sessions and plain
+ * watches, and reloads its caches. The client can miss a restore that did not bump the revision, as
+ * with {@code --bump-revision 0}, a copied data directory or etcd:
+ *
+ * <ul>
+ *   <li>A plain watch whose last event predates the backup can miss events.
+ *   <li>A session stays active if the history was compacted and the key that the client last wrote
+ *       is missing or was overwritten.
+ *   <li>The client cannot check keys that its user may not read. For a cache of more than 10,000
+ *       keys, it checks only the key count and the last change.
+ *   <li>Behind {@code etcd grpc-proxy} the client sees no reconnect, so restart the proxy after a
+ *       restore.
+ * </ul>
  */
 public final class MooringClient implements AutoCloseable {
 

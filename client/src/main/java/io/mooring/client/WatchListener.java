@@ -6,6 +6,12 @@ package io.mooring.client;
  * <p>A listener may block. The watch then pauses when its buffer is full, and resumes from history
  * once the listener has caught up. If the listener throws, the exception is logged and the watch
  * continues with the next update.
+ *
+ * <p>The buffer holds 4 MiB of events for one listener, and 32 MiB for all of a client's listeners.
+ *
+ * <p>An idle watch advances its revision every 5 s, so that compaction does not cancel it. With
+ * etcd before 3.4.31 or 3.5.13, or behind {@code etcd grpc-proxy}, this happens only every 10
+ * minutes by default.
  */
 @FunctionalInterface
 public interface WatchListener {
