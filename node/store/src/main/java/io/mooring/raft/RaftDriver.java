@@ -110,6 +110,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
   private final ReplyBatch replies = new ReplyBatch();
   private final ProposalQueue proposals;
   private final ReadQueue reads;
+  private final ReadHedge readHedge;
   private final LeadershipTransfers leadershipTransfers;
   private final WriteTimeoutReason writeTimeoutReason;
   private final LogTruncation truncation;
@@ -183,6 +184,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
     this.proposals = new ProposalQueue(config, replies);
     this.lag = new LagDetector(config, loop.nowNs());
     this.reads = new ReadQueue(config, replies, status.meter(), lag);
+    this.readHedge = new ReadHedge(loop, config.tickNs(), () -> report(Raft::broadcastReadRound));
     this.leadershipTransfers = new LeadershipTransfers(replies);
     this.writeTimeoutReason = new WriteTimeoutReason(config, transport);
     this.truncation = new LogTruncation(this::truncateLog, config.retainedEntries());
@@ -611,6 +613,7 @@ public final class RaftDriver implements Consensus, Leadership, AppliedListener 
           core.commitIndex() - latest.appliedIndex(),
           softState.role() == Role.Kind.FOLLOWER,
           loop.nowNs());
+      readHedge.watch(core.partialReadRound());
       status.publish(core, softState);
     }
     proposals.releasePermits(proposalInbox);

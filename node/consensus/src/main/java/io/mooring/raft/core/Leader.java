@@ -1,5 +1,6 @@
 package io.mooring.raft.core;
 
+import java.util.ArrayList;
 import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
 import java.util.List;
@@ -40,6 +41,12 @@ final class Leader implements Role {
 
   /** The highest index that has been {@linkplain #indexToAnnounce announced} to any follower. */
   private long announcedIndex;
+
+  /** The voters that were left out of the latest round of heartbeats. */
+  private final List<Long> skippedVoters = new ArrayList<>();
+
+  /** The latest round that was sent to all voters. */
+  private long broadcastRound;
 
   private int heartbeatTicks;
   private int quorumCheckTicks;
@@ -176,6 +183,8 @@ final class Leader implements Role {
   /** Starts a round that includes everyone, which makes up for any earlier round that was lost. */
   private void onHeartbeatInterval() {
     long round = reads.beginRound(readIndex(), hasCommittedInTerm());
+    skippedVoters.clear();
+    broadcastRound = round;
     progress.forEach((member, each) -> sendHeartbeat(member, each, round));
     progress.forEach(this::resendIfLost);
     replicas.forEach((replica, each) -> sendHeartbeat(replica, each, round));
@@ -189,22 +198,44 @@ final class Leader implements Role {
   }
 
   /**
-   * Starts a round that confirms the waiting reads. Every read and renewal through a read replica
-   * needs one, so a cluster with replicas asks only the voters that completed the last quorum. If
-   * one of them stops responding, the next periodic round confirms the reads and replaces it. This
-   * is safe because a round still needs a quorum: an omitted heartbeat is the same as a lost one.
+   * Starts a round that confirms the waiting reads. It asks only the voters that completed the last
+   * quorum, and the others {@linkplain #broadcastReadRound only if it is late}. This is safe
+   * because a round still needs a quorum: an omitted heartbeat is the same as a lost one.
    */
   private void beginReadRound() {
     long round = reads.beginRound(readIndex(), true);
-    List<Long> fastest =
-        replicas.isEmpty() ? List.of() : reads.fastestQuorum(raft.quorum(), raft.memberId());
+    List<Long> fastest = reads.fastestQuorum(raft.quorum(), raft.memberId());
+    skippedVoters.clear();
     progress.forEach((member, each) -> {
-      if (raft.configuration().isVoter(member) && (fastest.isEmpty() || fastest.contains(member))) {
+      if (member == raft.memberId() || !raft.configuration().isVoter(member)) {
+        return;
+      }
+      if (fastest.isEmpty() || fastest.contains(member)) {
         sendHeartbeat(member, each, round);
+      } else {
+        skippedVoters.add(member);
       }
     });
+    if (skippedVoters.isEmpty()) {
+      broadcastRound = round;
+    }
   }
 
+  /** See {@link Raft#partialReadRound}. */
+  long partialReadRound() {
+    return reads.firstUnconfirmedAfter(broadcastRound);
+  }
+
+  /** Sends the latest round, which covers all earlier ones, to the voters that it left out. */
+  void broadcastReadRound() {
+    broadcastRound = reads.lastRound();
+    progress.forEach((member, each) -> {
+      if (skippedVoters.contains(member)) {
+        sendHeartbeat(member, each, broadcastRound);
+      }
+    });
+    skippedVoters.clear();
+  }
   private void sendHeartbeat(long member, Progress to, long round) {
     if (member != raft.memberId()) {
       long commitIndex = Math.min(to.matchIndex(), log.committedIndex());

@@ -222,6 +222,21 @@ public final class Raft {
   }
 
   /**
+   * Returns the oldest unconfirmed round of heartbeats that this leader has sent to only some of
+   * the voters, or 0 if there is none. The caller should {@link #broadcastReadRound} if that round
+   * is late. Otherwise, a paused follower delays the reads until the next heartbeat interval.
+   */
+  public long partialReadRound() {
+    return role instanceof Leader leader ? leader.partialReadRound() : 0;
+  }
+
+  /** Asks the remaining voters to confirm the waiting reads. */
+  public void broadcastReadRound() {
+    if (role instanceof Leader leader) {
+      leader.broadcastReadRound();
+    }
+  }
+  /**
    * Starts transferring leadership to another voter. The transfer has succeeded once the soft state
    * names the new leader, and has failed if an election timeout passes first. A transfer to this
    * member does nothing.

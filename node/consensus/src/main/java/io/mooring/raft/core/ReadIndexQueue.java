@@ -95,6 +95,20 @@ final class ReadIndexQueue {
     return lastRound;
   }
 
+  long lastRound() {
+    return lastRound;
+  }
+
+  /** Returns the first unconfirmed round with reads that follows the given one, or 0 if none. */
+  long firstUnconfirmedAfter(long number) {
+    for (Round round : rounds) {
+      if (round.number > number) {
+        return round.number;
+      }
+    }
+    return 0;
+  }
+
   /** Records a member's response to a round, which also acknowledges all earlier rounds. */
   void onAcknowledged(long memberId, long round) {
     if (round > lastRound) {
