@@ -3,16 +3,14 @@ package io.mooring.member;
 import io.mooring.api.util.Threads;
 import io.mooring.base.Check;
 import io.mooring.member.datadir.Engines;
-import io.mooring.metrics.MetricsRegistrar;
 import io.mooring.net.grpc.EtcdApi;
 import io.vertx.core.json.Json;
 import java.util.concurrent.CompletableFuture;
 
 /**
  * Preloads, on a background thread, the slow-loading parts that a JVM's first startup doesn't need
- * until later: native libraries, the API's protobuf descriptors, and the metrics and JSON
- * libraries. Netty is excluded, because its classes initialize each other and two threads could
- * deadlock.
+ * until later: native libraries, the API's protobuf descriptors, and the JSON library. Netty is
+ * excluded, because its classes initialize each other and two threads could deadlock.
  */
 public final class ClassPreloader {
 
@@ -33,9 +31,6 @@ public final class ClassPreloader {
   private static void load(String engine, CompletableFuture<?> logging) {
     try {
       Engines.find().provider(engine).warmUp();
-      MetricsRegistrar unused = new MetricsRegistrar();
-      unused.gauge("gauge", "", () -> 0);
-      unused.counter("counter_total", "", () -> 0);
       logging.join();
       Check.present(Json.CODEC, "the JSON codec is missing");
       Check.that(!EtcdApi.METHODS.isEmpty(), "the etcd API has no methods");

@@ -342,7 +342,7 @@ final class ClientApi {
         member,
         services.createProbes(loop, listening, this::hasHashMismatch),
         new PrometheusPage(
-            loop, opened.metrics.registry(), opened.metrics.countersWithoutTotal(), readers::offer),
+            loop, opened.metrics::writeTo, opened.metrics.registry(), readers::offer),
         new DebugVariables(member.memberId(), consensus, consensus.links()));
   }
 

@@ -1,20 +1,16 @@
 package io.mooring.metrics;
 
+import io.mooring.base.Check;
 import io.mooring.base.Histogram;
-import io.prometheus.metrics.core.metrics.CounterWithCallback;
-import io.prometheus.metrics.core.metrics.GaugeWithCallback;
-import io.prometheus.metrics.model.registry.Collector;
+import io.mooring.metrics.MetricsWriter.Family;
+import io.mooring.metrics.MetricsWriter.MetricType;
 import io.prometheus.metrics.model.registry.PrometheusRegistry;
-import io.prometheus.metrics.model.snapshots.ClassicHistogramBuckets;
-import io.prometheus.metrics.model.snapshots.HistogramSnapshot;
-import io.prometheus.metrics.model.snapshots.HistogramSnapshot.HistogramDataPointSnapshot;
-import io.prometheus.metrics.model.snapshots.Labels;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
-import java.util.function.Supplier;
 
 /**
  * Collects the metrics of a member's components. Each metric is registered once, with a function
@@ -37,7 +33,9 @@ public final class MetricsRegistrar {
   private static final String[] NO_LABELS = {};
 
   private final PrometheusRegistry registry = new PrometheusRegistry();
-  private final Set<String> countersWithoutTotal = ConcurrentHashMap.newKeySet();
+  private final Map<String, Consumer<MetricsWriter>> families = new ConcurrentSkipListMap<>();
+  private final Map<Double, String> textBounds = new ConcurrentHashMap<>();
+  private final Map<Double, String> openMetricsBounds = new ConcurrentHashMap<>();
 
   /** Receives the values of a labeled metric. */
   public interface Series {
@@ -53,18 +51,16 @@ public final class MetricsRegistrar {
     void add(List<Histogram> parts, String... labels);
   }
 
-  /** Returns the registry that the metrics page renders. */
+  /** Returns the registry for the Prometheus library's own collectors. */
   public PrometheusRegistry registry() {
     return registry;
   }
 
-  /**
-   * Returns the names of the counters that don't end in {@code _total}. The Prometheus library
-   * appends that suffix to every counter, so these are registered as gauges, and the page reports
-   * their type as counter.
-   */
-  public Set<String> countersWithoutTotal() {
-    return countersWithoutTotal;
+  /** Appends the current values of all metrics except those in {@link #registry}. Any thread. */
+  public void writeTo(StringBuilder page, boolean openMetrics) {
+    MetricsWriter writer =
+        new MetricsWriter(page, openMetrics, openMetrics ? openMetricsBounds : textBounds);
+    families.values().forEach(family -> family.accept(writer));
   }
 
   public void gauge(String name, String help, DoubleSupplier value) {
@@ -73,12 +69,7 @@ public final class MetricsRegistrar {
 
   /** Registers a gauge with one series for each combination of labels. */
   public void gauges(String name, String help, String[] labels, Consumer<Series> values) {
-    GaugeWithCallback.builder()
-        .name(name)
-        .help(help)
-        .labelNames(labels)
-        .callback(callback -> values.accept(callback::call))
-        .register(registry);
+    register(name, new Family(name, help, MetricType.GAUGE, labels), values);
   }
 
   public void counter(String name, String help, DoubleSupplier value) {
@@ -87,19 +78,7 @@ public final class MetricsRegistrar {
 
   /** Registers a counter with one series for each combination of labels. */
   public void counters(String name, String help, String[] labels, Consumer<Series> values) {
-    CounterWithCallback.builder()
-        .name(name)
-        .help(help)
-        .labelNames(labels)
-        .callback(callback -> values.accept(callback::call))
-        .register(registry);
-  }
-
-  /** Registers a counter whose etcd name doesn't end in {@code _total}. */
-  public void countersWithoutTotal(
-      String name, String help, String[] labels, Consumer<Series> values) {
-    countersWithoutTotal.add(name);
-    gauges(name, help, labels, values);
+    register(name, new Family(name, help, MetricType.COUNTER, labels), values);
   }
 
   /** Registers a string as the label of a gauge that is always 1. */
@@ -119,52 +98,24 @@ public final class MetricsRegistrar {
    */
   public void histograms(
       String name, String help, double divisor, String[] labels, Consumer<HistogramSeries> values) {
-    Supplier<HistogramSnapshot> snapshot =
-        () -> {
-          HistogramSnapshot.Builder builder = HistogramSnapshot.builder().name(name).help(help);
-          values.accept((parts, labelValues) -> {
-            if (!parts.isEmpty()) {
-              builder.dataPoint(point(parts, divisor, Labels.of(labels, labelValues)));
-            }
-          });
-          return builder.build();
-        };
-    registry.register(
-        new Collector() {
-          @Override
-          public HistogramSnapshot collect() {
-            return snapshot.get();
-          }
-
-          @Override
-          @SuppressWarnings("deprecation") // the registry uses it to reject duplicate names
-          public String getPrometheusName() {
-            return name;
-          }
-        });
+    Family family = new Family(name, help, MetricType.HISTOGRAM, labels);
+    register(
+        name,
+        writer ->
+            values.accept((parts, labelValues) -> {
+              if (!parts.isEmpty()) {
+                writer.writeHistogram(family, parts, divisor, labelValues);
+              }
+            }));
   }
 
-  private static HistogramDataPointSnapshot point(
-      List<Histogram> parts, double divisor, Labels labels) {
-    long[] bounds = parts.get(0).upperBounds();
-    double[] scaledBounds = new double[bounds.length + 1];
-    for (int i = 0; i < bounds.length; i++) {
-      scaledBounds[i] = bounds[i] / divisor;
-    }
-    scaledBounds[bounds.length] = Double.POSITIVE_INFINITY;
-    long[] counts = new long[scaledBounds.length];
-    double sum = 0;
-    for (Histogram part : parts) {
-      long[] partCounts = part.counts();
-      for (int i = 0; i < counts.length; i++) {
-        counts[i] += partCounts[i];
-      }
-      sum += part.sum();
-    }
-    return HistogramDataPointSnapshot.builder()
-        .classicHistogramBuckets(ClassicHistogramBuckets.of(scaledBounds, counts))
-        .sum(sum / divisor)
-        .labels(labels)
-        .build();
+  private void register(String name, Family family, Consumer<Series> values) {
+    register(
+        name,
+        writer -> values.accept((value, labels) -> writer.writeSeries(family, value, labels)));
+  }
+
+  private void register(String name, Consumer<MetricsWriter> family) {
+    Check.that(families.putIfAbsent(name, family) == null, "duplicate metric " + name);
   }
 }

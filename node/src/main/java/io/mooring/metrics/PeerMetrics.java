@@ -103,13 +103,13 @@ public final class PeerMetrics {
       String[] label,
       Function<PeerMeter, SnapshotMeter> snapshotMeter) {
     String name = "etcd_network_snapshot_" + direction;
-    metrics.countersWithoutTotal(
+    metrics.counters(
         name + "_success",
         "Total number of Raft snapshots " + helpPhrase + " peers.",
         label,
         series ->
             forEachPeer((id, meter) -> series.add(snapshotMeter.apply(meter).succeeded.sum(), id)));
-    metrics.countersWithoutTotal(
+    metrics.counters(
         name + "_failures",
         "Total number of Raft snapshots that failed while being " + helpPhrase + " peers.",
         label,

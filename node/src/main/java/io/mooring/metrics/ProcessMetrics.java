@@ -9,6 +9,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /** Process metrics: event loop delays, file descriptors and the JVM. */
@@ -37,7 +38,34 @@ public final class ProcessMetrics {
             all.add(List.of(loop.delayNs()), loop.name());
           }
         });
+    registerUnixGauge(
+        metrics,
+        "os_fd_used",
+        "Number of open file descriptors.",
+        UnixOperatingSystemMXBean::getOpenFileDescriptorCount);
+    registerUnixGauge(
+        metrics,
+        "os_fd_limit",
+        "Maximum number of open file descriptors.",
+        UnixOperatingSystemMXBean::getMaxFileDescriptorCount);
     metrics.registry().register(JVM);
+  }
+
+  private static void registerUnixGauge(
+      MetricsRegistrar metrics,
+      String name,
+      String help,
+      ToLongFunction<UnixOperatingSystemMXBean> value) {
+    metrics.gauges(
+        name,
+        help,
+        new String[0],
+        series -> {
+          if (ManagementFactory.getOperatingSystemMXBean()
+              instanceof UnixOperatingSystemMXBean os) {
+            series.add(value.applyAsLong(os));
+          }
+        });
   }
 
   /**
@@ -52,25 +80,13 @@ public final class ProcessMetrics {
     public MetricSnapshots collect() {
       PrometheusRegistry present = registry.get();
       if (present == null) {
-        MetricsRegistrar created = new MetricsRegistrar();
-        registerFileDescriptors(created);
-        JvmMetrics.builder().register(created.registry());
+        PrometheusRegistry created = new PrometheusRegistry();
+        JvmMetrics.builder().register(created);
         // If two scrapes race, the first to get here wins.
-        PrometheusRegistry other = registry.compareAndExchange(null, created.registry());
-        present = other == null ? created.registry() : other;
+        PrometheusRegistry other = registry.compareAndExchange(null, created);
+        present = other == null ? created : other;
       }
       return present.scrape();
-    }
-
-    private static void registerFileDescriptors(MetricsRegistrar metrics) {
-      if (ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix) {
-        metrics.gauge(
-            "os_fd_used", "Number of open file descriptors.", unix::getOpenFileDescriptorCount);
-        metrics.gauge(
-            "os_fd_limit",
-            "Maximum number of open file descriptors.",
-            unix::getMaxFileDescriptorCount);
-      }
     }
   }
 }

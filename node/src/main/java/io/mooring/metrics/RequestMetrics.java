@@ -86,12 +86,12 @@ public final class RequestMetrics {
         "etcd_server_proposals_failed_total",
         "Total number of failed proposals.",
         services.proposalsFailed::sum);
-    metrics.countersWithoutTotal(
+    metrics.counters(
         "etcd_server_learner_promote_successes",
         "Total number of successful learner promotions by this member.",
         NO_LABELS,
         series -> series.add(services.promotions.sum()));
-    metrics.countersWithoutTotal(
+    metrics.counters(
         "etcd_server_learner_promote_failures",
         "Total number of failed learner promotions.",
         new String[] {"Reason"},
@@ -99,12 +99,12 @@ public final class RequestMetrics {
   }
 
   private void registerHealthChecks() {
-    metrics.countersWithoutTotal(
+    metrics.counters(
         "etcd_server_health_success",
         "Total number of successful health checks.",
         NO_LABELS,
         series -> series.add(services.healthSuccesses.sum()));
-    metrics.countersWithoutTotal(
+    metrics.counters(
         "etcd_server_health_failures",
         "Total number of failed health checks.",
         NO_LABELS,

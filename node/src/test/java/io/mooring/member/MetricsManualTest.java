@@ -1,6 +1,5 @@
 package io.mooring.member;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -25,8 +24,6 @@ import io.mooring.testing.MetricsPage;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.Sources;
 import io.mooring.testing.TestNode;
-import io.prometheus.metrics.expositionformats.ExpositionFormats;
-import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -182,7 +179,7 @@ class MetricsManualTest {
   }
 
   /** No member of this module has a dialect, since those depend on it; and none is damaged. */
-  private static String pageOfOtherSeries() throws IOException {
+  private static String pageOfOtherSeries() {
     DialectMeter requests = new DialectMeter();
 
     requests.countPeerRejection("any");
@@ -196,11 +193,9 @@ class MetricsManualTest {
     ReplicaStatus replica =
         ReplicaStatus.newBuilder().setState(ReplicaStatus.State.SERVING).setName("any").build();
     ReadReplicaMetrics.registerOnMember(metrics, () -> List.of(replica, replica));
-    ByteArrayOutputStream page = new ByteArrayOutputStream();
-    ExpositionFormats.init()
-        .getPrometheusTextFormatWriter()
-        .write(page, metrics.registry().scrape());
-    return page.toString(UTF_8);
+    StringBuilder page = new StringBuilder();
+    metrics.writeTo(page, /* openMetrics= */ false);
+    return page.toString();
   }
 
   private static String table(String page, String names) {

@@ -19,7 +19,10 @@ public final class MetricsPage {
         types.put(words[2], words[3]);
       } else if (!line.startsWith("#") && !line.isBlank()) {
         int space = line.lastIndexOf(' ');
-        values.put(line.substring(0, space), Double.valueOf(line.substring(space + 1)));
+        Double value = Double.valueOf(line.substring(space + 1));
+        if (values.put(line.substring(0, space), value) != null) {
+          throw new AssertionError("duplicate series: " + line);
+        }
       }
     }
   }
