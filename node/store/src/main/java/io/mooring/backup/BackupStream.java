@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * Encodes an {@link EtcdDatabase} as Maintenance.Snapshot messages: the database pages, followed by
  * their SHA-256. Only one slice's output, about 1 MiB, is in memory at a time.
  *
- * <p>The file's first page refers to later pages, so the content is traversed twice: once to
- * compute the size, and once to write the pages.
+ * <p>The file's first page refers to later pages, so the content is traversed twice: once to verify
+ * it and compute the size, and once to write the pages.
  */
 final class BackupStream implements AutoCloseable {
 

@@ -4,6 +4,7 @@ import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.VersionCursor;
 import io.mooring.base.Check;
 import io.mooring.machine.View;
+import io.mooring.verify.StoreVerifier;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
@@ -17,9 +18,12 @@ import org.jspecify.annotations.Nullable;
  * compaction must first be sorted by {@link #prepare}. After that, the content can be listed any
  * number of times. {@link SmallBuckets} describes the other buckets.
  *
+ * <p>The store is verified during the preparation and the first pass. Those use the history that
+ * the verifier reads anyway, and read only what it leaves out.
+ *
  * <p>All work is done in slices, which run sequentially but may run on different threads.
  */
-final class EtcdDatabase implements AutoCloseable {
+final class EtcdDatabase implements StoreVerifier.HistoryListener, AutoCloseable {
 
   /** Maximum number of entries per slice. */
   private static final int MAX_SLICE_ENTRIES = 20_000;
@@ -30,12 +34,18 @@ final class EtcdDatabase implements AutoCloseable {
   private final PinnedHistory pinned;
   private final HistoryScan history;
   private final View view;
+  private final StoreVerifier verifier;
   private final SmallBuckets smallBuckets;
   private final RevisionSorter sorter;
   private final StoredEntry entry = new StoredEntry();
 
   /** The versions that remain to be sorted, or null if there are none. */
   private HistoryScan.@Nullable VersionScan unsorted;
+
+  /** The changes of the current pass, or null before the first. */
+  private HistoryScan.@Nullable ChangeScan changes;
+
+  private boolean verified;
 
   /** Receives the content. Buckets and keys arrive in ascending unsigned byte order. */
   interface Sink {
@@ -51,10 +61,12 @@ final class EtcdDatabase implements AutoCloseable {
    * Creates the database of a view.
    *
    * @param pinned closed together with this object
+   * @param verifier an unused verifier of the view's engine, also closed together with this object
    * @param memoryBytes the memory limit for sorting
    * @param directory where to create a temporary file if the sort exceeds that limit
    */
-  EtcdDatabase(PinnedHistory pinned, int memoryBytes, Path directory) {
+  EtcdDatabase(PinnedHistory pinned, StoreVerifier verifier, int memoryBytes, Path directory) {
+    this.verifier = verifier;
     this.pinned = pinned;
     this.history = new HistoryScan(pinned);
     this.view = pinned.view();
@@ -62,13 +74,33 @@ final class EtcdDatabase implements AutoCloseable {
     this.sorter = new RevisionSorter(memoryBytes, directory);
     this.unsorted =
         view.compactRevision() > 0 ? history.compactedVersions(this::addToSorter) : null;
+    verifier.shareHistoryWith(this);
+  }
+
+  @Override
+  public long compactRevision() {
+    return view.compactRevision();
+  }
+
+  @Override
+  public void onOldVersion(byte[] key, VersionCursor version) {
+    Check.present(unsorted, "an old version was read after the sort").accept(key, version);
+  }
+
+  @Override
+  public void onChange(ChangeCursor change) {
+    Check.present(changes, "a change was read before the first pass").accept(change);
   }
 
   /**
-   * Sorts one slice of the versions from before the last compaction. Returns true when all are
-   * sorted.
+   * Runs one slice of verifying the files and sorting the versions from before the last compaction.
+   * Returns true when all are sorted, and must not be called after that.
    */
   boolean prepare() {
+    if (!verifier.hasReachedChanges()) {
+      pinned.verifyStep(verifier);
+      return false;
+    }
     if (unsorted != null && unsorted.next()) {
       unsorted = null;
     }
@@ -81,16 +113,28 @@ final class EtcdDatabase implements AutoCloseable {
     return payload.remaining();
   }
 
-  /** Starts a pass over the content. */
+  /** Starts a pass over the content. The first pass fails if the store is corrupt. */
   DatabaseListing list(Sink sink) {
     Check.that(unsorted == null, "list() called before the old versions were sorted");
     RevisionSorter.Cursor old = sorter.cursor();
-    HistoryScan.ChangeScan changes =
+    changes =
         history
         .new ChangeScan(
             view.compactRevision(), view.revision(), cursor -> listChange(cursor, sink));
     return new DatabaseListing(
-        view, smallBuckets, sink, List.of(() -> listOldVersions(old, sink), changes::next));
+        view,
+        smallBuckets,
+        sink,
+        List.of(() -> listOldVersions(old, sink), this::verify, changes::next));
+  }
+
+  /** Runs the next verification step, if any. Returns true when the store has been verified. */
+  private boolean verify() {
+    if (!verified && pinned.verifyStep(verifier)) {
+      verified = true;
+      verifier.close();
+    }
+    return verified;
   }
 
   private boolean listOldVersions(RevisionSorter.Cursor cursor, Sink sink) {
@@ -120,6 +164,7 @@ final class EtcdDatabase implements AutoCloseable {
 
   @Override
   public void close() {
+    verifier.close();
     sorter.close();
     pinned.close();
   }

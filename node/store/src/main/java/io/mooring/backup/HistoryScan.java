@@ -78,6 +78,12 @@ final class HistoryScan {
       return next == null;
     }
 
+    /** Passes on the scan's next version, which someone else has read, and resumes after it. */
+    void accept(byte[] key, VersionCursor version) {
+      sink.accept(version);
+      from = Arrays.copyOf(key, key.length + 1);
+    }
+
     private byte @Nullable [] readSlice(VersionCursor opened) {
       try (VersionCursor cursor = opened) {
         long bytes = 0;
@@ -114,6 +120,14 @@ final class HistoryScan {
       return next.main() > toMain
           || history.read(
               next.main(), snapshot -> readSlice(history.changes(snapshot, next, toMain)));
+    }
+
+    /** Passes on the scan's next change, which someone else has read, and resumes after it. */
+    void accept(ChangeCursor change) {
+      if (change.modRevision() <= toMain) {
+        sink.accept(change);
+        next = new Revision(change.modRevision(), change.modSub() + 1);
+      }
     }
 
     private boolean readSlice(ChangeCursor opened) {

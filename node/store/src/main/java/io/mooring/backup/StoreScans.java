@@ -159,18 +159,11 @@ public final class StoreScans {
     if (history == null) {
       return Future.failedFuture(REJECTION.exception());
     }
-    BackupStream stream =
-        new BackupStream(new EtcdDatabase(history, sortBufferBytes, directory), version);
-    long beganNs = loop.nowNs();
     StoreVerifier verifier = new StoreVerifier(view.engine(), pins, loop::nowNs);
-    return run(
-            loop,
-            isCallEnded,
-            history::extendPin,
-            () -> history.verifyStep(verifier) ? verifier : null,
-            verifier::close)
-        .compose(verified ->
-            run(loop, isCallEnded, history::extendPin, () -> stream.prepare() ? stream : null))
+    BackupStream stream =
+        new BackupStream(new EtcdDatabase(history, verifier, sortBufferBytes, directory), version);
+    long beganNs = loop.nowNs();
+    return run(loop, isCallEnded, history::extendPin, () -> stream.prepare() ? stream : null)
         .map(ready ->
             new OutgoingBackup(
                 loop, readers, ready, () -> meter.backupNs.record(loop.nowNs() - beganNs)))

@@ -61,6 +61,7 @@ final class ContentCheck {
   private final long oldestRevision;
   private final StateHash.@Nullable Sums storedSums;
   private final boolean mayBeRestored;
+  private final StoreVerifier.@Nullable HistoryListener listener;
   private final Digest digest = new Digest();
 
   // Where the next slice begins.
@@ -97,7 +98,9 @@ final class ContentCheck {
    *
    * @param compactRevision the revision from which the history must be complete
    */
-  ContentCheck(Snapshot snapshot, long compactRevision) {
+  ContentCheck(
+      Snapshot snapshot, long compactRevision, StoreVerifier.@Nullable HistoryListener listener) {
+    this.listener = listener;
     state = snapshot.state();
     oldestRevision = Math.max(1, compactRevision);
     fromChange = new Revision(oldestRevision, 0);
@@ -114,6 +117,10 @@ final class ContentCheck {
    */
   boolean needsFirstSnapshot() {
     return phase == Phase.TABLES;
+  }
+
+  boolean hasReachedChanges() {
+    return phase != Phase.TABLES && phase != Phase.OLDEST_KEYS;
   }
 
   /**
@@ -198,6 +205,9 @@ final class ContentCheck {
 
   private void addOldKey(byte[] key, VersionCursor cursor) {
     historyBalance += versionDigest(digest.of(key), cursor.createRevision(), cursor.version());
+    if (listener != null) {
+      listener.onOldVersion(key, cursor);
+    }
   }
 
   private void addLiveKey(byte[] key, VersionCursor cursor) {
@@ -218,6 +228,9 @@ final class ContentCheck {
         byte[] key = Buffers.toArray(cursor.key());
         int bytes = key.length + cursor.payload().remaining();
         fromChange = new Revision(cursor.modRevision(), cursor.modSub() + 1);
+        if (listener != null) {
+          listener.onChange(cursor);
+        }
         if (cursor.modRevision() > oldestRevision) {
           addChange(snapshot, key, cursor);
         }

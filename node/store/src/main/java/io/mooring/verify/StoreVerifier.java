@@ -1,10 +1,12 @@
 package io.mooring.verify;
 
+import io.mooring.api.storage.ChangeCursor;
 import io.mooring.api.storage.EngineException;
 import io.mooring.api.storage.FileCheck;
 import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.Snapshot;
+import io.mooring.api.storage.VersionCursor;
 import io.mooring.machine.hash.StateHash;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
@@ -33,6 +35,25 @@ public final class StoreVerifier implements AutoCloseable {
   private @Nullable ContentCheck contentCheck;
   private @Nullable MovingPin pin;
   private @Nullable Snapshot snapshot;
+
+  /** Null once the first content check has started, so that a restart repeats nothing. */
+  private @Nullable HistoryListener listener;
+
+  /**
+   * Receives the history as the verifier reads it, which saves a backup from reading it again. It
+   * receives a prefix of the old versions and a prefix of the changes. Either may be incomplete or
+   * empty, so the listener must read the rest itself. Cursors are valid only during the call.
+   */
+  public interface HistoryListener {
+    /** Returns the compact revision. If the store has a different one, nothing is received. */
+    long compactRevision();
+
+    /** Receives the next version at the compact revision, in key order. */
+    void onOldVersion(byte[] key, VersionCursor version);
+
+    /** Receives the next change, starting with those of the compact revision. */
+    void onChange(ChangeCursor change);
+  }
 
   /**
    * Creates a verifier for a store that is in use.
@@ -71,7 +92,7 @@ public final class StoreVerifier implements AutoCloseable {
    */
   public static void verifyTables(MvccEngine engine) {
     try (Snapshot snapshot = engine.snapshot()) {
-      new ContentCheck(snapshot, snapshot.state().compactRevision())
+      new ContentCheck(snapshot, snapshot.state().compactRevision(), /* listener= */ null)
           .compareRows(StateHash.rowSum(snapshot));
     }
   }
@@ -82,7 +103,7 @@ public final class StoreVerifier implements AutoCloseable {
    */
   public static boolean isIntactFrom(Snapshot loaded, long compactRevision) {
     try {
-      ContentCheck check = new ContentCheck(loaded, compactRevision);
+      ContentCheck check = new ContentCheck(loaded, compactRevision, /* listener= */ null);
       while (check.step(loaded)) {
         // no throttling
       }
@@ -93,6 +114,16 @@ public final class StoreVerifier implements AutoCloseable {
       }
       return false;
     }
+  }
+
+  /** Sets the listener. Must be called before the first step. */
+  public void shareHistoryWith(HistoryListener historyListener) {
+    listener = historyListener;
+  }
+
+  /** Returns whether the files and old versions have been checked, so that the changes are next. */
+  public boolean hasReachedChanges() {
+    return contentCheck != null && contentCheck.hasReachedChanges();
   }
 
   /**
@@ -113,7 +144,9 @@ public final class StoreVerifier implements AutoCloseable {
     long deadlineNs = nowNs.getAsLong() + PIN_TIMEOUT_NS;
     if (contentCheck == null) {
       long compactRevision = snapshot.state().compactRevision();
-      contentCheck = new ContentCheck(snapshot, compactRevision);
+      boolean shares = listener != null && listener.compactRevision() == compactRevision;
+      contentCheck = new ContentCheck(snapshot, compactRevision, shares ? listener : null);
+      listener = null;
       PinRegistry.Pin first =
           pins.tryPin(engine, Math.max(1, compactRevision), "verification", deadlineNs);
       pin = first == null ? null : new MovingPin(first);

@@ -114,6 +114,43 @@ class StoreScansTest {
     }
   }
 
+  /** The verifier reads the latest state, which may be newer than the backup's. */
+  @Test
+  void laterWritesAndCompactionsDoNotChangeABackup(@TempDir Path directory) throws Exception {
+    try (DirectConsensus member = new DirectConsensus(directory.resolve("member"))) {
+      int slices = Integer.MAX_VALUE;
+      for (int key = 0; key < 6; key++) {
+        member.applyNow(Commands.put("old" + key, new byte[400_000], 0));
+      }
+      for (int slice = 0; slice < slices; slice++) {
+        for (boolean compacts : List.of(false, true)) {
+          member.applyNow(Commands.put("atCompaction", "value"));
+          member.applyNow(Commands.compact(member.view().revision()));
+          for (int key = 0; key < 4; key++) {
+            member.applyNow(Commands.put("old" + key, new byte[400_000], 0));
+          }
+          member.applyNow(Commands.delete("atCompaction"));
+          byte[] expected = Files.readAllBytes(save(member, directory));
+
+          Future<OutgoingBackup> opened = startBackup(member, directory);
+          for (int done = 0; done < slice && !opened.isComplete(); done++) {
+            read();
+          }
+          slices = opened.isComplete() ? slice : slices;
+          member.applyNow(Commands.put("later", "value"));
+          if (compacts) {
+            member.applyNow(Commands.compact(member.view().revision()));
+          }
+
+          assertThat(Files.readAllBytes(save(opened, directory)))
+              .withFailMessage("differs after slice %s, compacts: %s", slice, compacts)
+              .isEqualTo(expected);
+          assertThat(member.pins().count()).isZero();
+        }
+      }
+    }
+  }
+
   @Test
   void theDatabaseHashIsTheCrcOfTheEntriesInABackup(@TempDir Path directory) throws Exception {
     try (DirectConsensus member = new DirectConsensus(directory.resolve("member"))) {
@@ -217,10 +254,17 @@ class StoreScansTest {
 
   /** Takes a whole snapshot as a client does, and returns its file. */
   private Path save(DirectConsensus member, Path directory) throws IOException {
+    return save(startBackup(member, directory), directory);
+  }
+
+  private Future<OutgoingBackup> startBackup(DirectConsensus member, Path directory) {
     StoreScans scans =
         new StoreScans(
             Resources.PROCESS, new MemoryAccount(128 << 20), reads::add, member.pins(), directory);
-    Future<OutgoingBackup> opened = scans.startBackup(loop, member.view(), "3.7.0", () -> false);
+    return scans.startBackup(loop, member.view(), "3.7.0", () -> false);
+  }
+
+  private Path save(Future<OutgoingBackup> opened, Path directory) throws IOException {
     Path file = directory.resolve("snapshot.db");
     try (OutgoingBackup database = resultOf(opened);
         OutputStream out = Files.newOutputStream(file)) {
