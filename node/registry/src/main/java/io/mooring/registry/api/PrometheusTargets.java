@@ -18,11 +18,13 @@ final class PrometheusTargets {
   private static final String META = "__meta_mooring_";
 
   private static final Pattern INVALID_LABEL_CHARACTER = Pattern.compile("[^A-Za-z0-9_]");
+  private static final Pattern PORT = Pattern.compile("[1-9][0-9]{0,4}");
 
   private PrometheusTargets() {}
 
   static JsonObject targetGroupOf(ServiceName service, Instance instance) {
     Map<String, String> metadata = instance.metadata();
+    Endpoint web = instance.webEndpoint();
     JsonObject labels =
         new JsonObject()
             .put(META + "namespace", service.namespace().name())
@@ -30,19 +32,16 @@ final class PrometheusTargets {
             .put(META + "id", instance.id())
             .put(META + "status", instance.status().name())
             .put(META + "version", instance.version())
-            .put(META + "scheme", instance.webEndpoint().scheme());
+            .put(META + "scheme", web.scheme());
     metadata.forEach((key, value) ->
         labels.put(
             META + "metadata_" + INVALID_LABEL_CHARACTER.matcher(key).replaceAll("_"), value));
-    Endpoint web = instance.webEndpoint();
     if (web.scheme().equals("https")) {
       labels.put("__scheme__", "https");
     }
     String port = metadata.getOrDefault("management.port", "");
     Endpoint target =
-        port.matches("[1-9][0-9]{0,4}")
-            ? new Endpoint("", web.host(), Integer.parseInt(port))
-            : web;
+        PORT.matcher(port).matches() ? new Endpoint("", web.host(), Integer.parseInt(port)) : web;
     return JsonObject.of("targets", JsonArray.of(target.address()), "labels", labels);
   }
 }
