@@ -14,7 +14,6 @@ import io.mooring.api.internalpb.Command;
 import io.mooring.base.Budget.Priority;
 import io.mooring.base.Check;
 import io.mooring.diagnostics.ServiceStats;
-import io.mooring.machine.View;
 import io.mooring.machine.auth.Access;
 import io.mooring.machine.mvcc.CredentialMask;
 import io.mooring.machine.mvcc.KeyRange;
@@ -26,6 +25,7 @@ import io.mooring.read.RangeReader;
 import io.mooring.read.ReplyBuffer;
 import io.mooring.read.StreamedRange;
 import io.mooring.service.call.AccessControl;
+import io.mooring.service.call.AccessControl.AuthorizedRead;
 import io.mooring.service.call.CallContext;
 import io.mooring.service.call.ReplyStream;
 import io.vertx.core.Future;
@@ -169,7 +169,7 @@ public final class KvService {
     long startNs = context.loop().nowNs();
     return authorizedView(context, TxnShape.isSerializable(request), () -> Access.of(request))
         .compose(
-            view -> readOnlyTxn(context, request, view, startNs),
+            read -> readOnlyTxn(context, request, read, startNs),
             cause -> {
               stats.readOnlyTxns.record(false, context.loop().nowNs() - startNs);
               return Future.failedFuture(cause);
@@ -177,12 +177,10 @@ public final class KvService {
   }
 
   private Future<ReplyBuffer> readOnlyTxn(
-      CallContext context, TxnRequest request, View view, long startNs) {
+      CallContext context, TxnRequest request, AuthorizedRead read, long startNs) {
     long readStartNs = context.loop().nowNs();
-    return access
-        .maskFor(context, view, () -> Access.of(request))
-        .compose(mask ->
-            reader.read(request, mask, view, context.deadlineNs(), context.clientIdentity()))
+    return reader
+        .read(request, read.mask(), read.view(), context.deadlineNs(), context.clientIdentity())
         .onComplete(reply -> {
           long nowNs = context.loop().nowNs();
           stats.readOnlyTxns.record(reply.succeeded(), nowNs - startNs);
@@ -218,14 +216,13 @@ public final class KvService {
             request.getSerializable(),
             () -> lookup == null ? Access.of(request) : Access.reading(lookup.directory()))
         .compose(
-            view ->
-                lookup == null
-                    ? range(context, request, view, startNs)
-                    : access
-                        .authenticate(context)
-                        .map(caller ->
-                            withRange(request, lookup.rangeFor(view.auth(), caller.user())))
-                        .compose(permitted -> range(context, permitted, view, startNs)),
+            read -> {
+              RangeRequest permitted =
+                  lookup == null
+                      ? request
+                      : withRange(request, lookup.rangeFor(read.view().auth(), read.user()));
+              return range(context, permitted, read, startNs);
+            },
             cause -> {
               stats.rangeRequests.record(false, context.loop().nowNs() - startNs);
               return Future.failedFuture(cause);
@@ -233,17 +230,15 @@ public final class KvService {
   }
 
   private Future<ReplyBuffer> range(
-      CallContext context, RangeRequest request, View view, long startNs) {
+      CallContext context, RangeRequest request, AuthorizedRead read, long startNs) {
     long readStartNs = context.loop().nowNs();
-    return access
-        .maskFor(context, view, () -> Access.of(request))
-        .compose(mask ->
-            reader.read(
-                RangeQuery.of(request, mask),
-                request.getRevision(),
-                view,
-                context.deadlineNs(),
-                context.clientIdentity()))
+    return reader
+        .read(
+            RangeQuery.of(request, read.mask()),
+            request.getRevision(),
+            read.view(),
+            context.deadlineNs(),
+            context.clientIdentity())
         .onComplete(reply -> {
           long nowNs = context.loop().nowNs();
           stats.scans.record(reply.succeeded(), nowNs - readStartNs);
@@ -271,16 +266,13 @@ public final class KvService {
     }
     stats.ranges.increment();
     authorizedView(context, request.getSerializable(), () -> Access.of(request))
-        .compose(view ->
-            access
-                .maskFor(context, view, () -> Access.of(request))
-                .compose(mask ->
-                    reader.stream(
-                        RangeQuery.of(request, mask),
-                        request.getRevision(),
-                        view,
-                        limits.maxRequestBytes(),
-                        context.clientIdentity())))
+        .compose(read ->
+            reader.stream(
+                RangeQuery.of(request, read.mask()),
+                request.getRevision(),
+                read.view(),
+                limits.maxRequestBytes(),
+                context.clientIdentity()))
         .onSuccess(range -> {
           replies.onClose(range::close);
           sendNext(range, replies);
@@ -312,10 +304,10 @@ public final class KvService {
    * Returns an up-to-date view for a linearizable read, or the local view immediately for a
    * serializable one.
    */
-  private Future<View> authorizedView(
+  private Future<AuthorizedRead> authorizedView(
       CallContext context, boolean serializable, Supplier<Access> accessed) {
     return serializable
-        ? access.authorizeLocal(context, accessed)
-        : access.authorizeLinearizable(context, accessed);
+        ? access.authorizeLocalRead(context, accessed)
+        : access.authorizeLinearizableRead(context, accessed);
   }
 }

@@ -32,7 +32,6 @@ import org.jspecify.annotations.Nullable;
 public final class AccessControl {
 
   private static final Future<Caller> ANONYMOUS = Future.succeededFuture(Caller.ANONYMOUS);
-  private static final Future<CredentialMask> NO_MASK = Future.succeededFuture(CredentialMask.NONE);
 
   /** How long {@link #catchUp} waits for ReadIndex. */
   private static final long CATCH_UP_TIMEOUT_NS = TimeUnit.SECONDS.toNanos(3);
@@ -217,7 +216,9 @@ public final class AccessControl {
 
   /** Logs the part of a denied access that the user lacks permission for. */
   public void logDenial(CallContext context, String user, Access access) {
-    logDenial(context, user, DenialLog.deniedAction(consensus.view().auth(), user, access));
+    if (denials.hasRoom(context.loop().nowNs(), user)) {
+      logDenial(context, user, DenialLog.deniedAction(consensus.view().auth(), user, access));
+    }
   }
 
   /**
@@ -243,16 +244,46 @@ public final class AccessControl {
     return leaseCount == 1 ? leases.withKeys(view, check) : leases.withKeysUnbatched(view, check);
   }
 
-  /**
-   * Returns the mask for a read that has been authorized in a view.
-   *
-   * @param access as for {@link #authorizeLocal}
-   */
-  public Future<CredentialMask> maskFor(CallContext context, View view, Supplier<Access> access) {
-    return view.auth().enabled()
-            && access.get().reads().stream().anyMatch(CredentialMask::mayAffect)
-        ? authenticate(context).map(caller -> Authorizer.maskFor(view.auth(), caller.user()))
-        : NO_MASK;
+  /** A view in which a user may read values, and the mask to apply to them. */
+  public record AuthorizedRead(View view, String user, CredentialMask mask) {
+
+    private static Future<AuthorizedRead> unrestricted(View view) {
+      return Future.succeededFuture(new AuthorizedRead(view, "", CredentialMask.NONE));
+    }
+
+    private static AuthorizedRead of(View view, Caller caller, Access access) {
+      CredentialMask mask =
+          access.reads().stream().anyMatch(CredentialMask::mayAffect)
+              ? Authorizer.maskFor(view.auth(), caller.user())
+              : CredentialMask.NONE;
+      return new AuthorizedRead(view, caller.user(), mask);
+    }
+  }
+
+  /** Like {@link #authorizeLocal}, for a request that returns values. */
+  public Future<AuthorizedRead> authorizeLocalRead(CallContext context, Supplier<Access> access) {
+    View view = consensus.view();
+    if (!view.auth().enabled()) {
+      return AuthorizedRead.unrestricted(view);
+    }
+    Access read = access.get();
+    return authorizeLatest(
+        context, read, (latest, caller) -> AuthorizedRead.of(latest, caller, read));
+  }
+
+  /** Like {@link #authorizeLinearizable}, for a request that returns values. */
+  public Future<AuthorizedRead> authorizeLinearizableRead(
+      CallContext context, Supplier<Access> access) {
+    return consensus
+        .linearizable(context.loop(), context.deadlineNs())
+        .compose(view -> {
+          if (!view.auth().enabled()) {
+            return AuthorizedRead.unrestricted(view);
+          }
+          Access read = access.get();
+          return authenticateAndAuthorize(context, view, read)
+              .map(caller -> AuthorizedRead.of(view, caller, read));
+        });
   }
 
   /** Returns whether authentication is currently enabled. */

@@ -34,8 +34,14 @@ public final class DenialLog {
   private static final long REPEAT_INTERVAL_NS = 10 * MINUTE_NS;
 
   private record Line(long loggedNs, String user, String action) {
-    boolean isWithin(long intervalNs, Line earlier) {
-      return loggedNs - earlier.loggedNs < intervalNs;
+    boolean isWithin(long intervalNs, long nowNs) {
+      return nowNs - loggedNs < intervalNs;
+    }
+
+    boolean repeats(Line earlier) {
+      return user.equals(earlier.user)
+          && action.equals(earlier.action)
+          && earlier.isWithin(REPEAT_INTERVAL_NS, loggedNs);
     }
   }
 
@@ -57,27 +63,29 @@ public final class DenialLog {
   private boolean tryAdd(Line line) {
     while (true) {
       List<Line> before = Objects.requireNonNull(recent.get());
-      if (!isDue(line, before)) {
+      if (!hasRoom(line.loggedNs, line.user, before) || before.stream().anyMatch(line::repeats)) {
         return false;
       }
-      Stream<Line> kept = before.stream().filter(old -> line.isWithin(REPEAT_INTERVAL_NS, old));
+      Stream<Line> kept =
+          before.stream().filter(old -> old.isWithin(REPEAT_INTERVAL_NS, line.loggedNs));
       if (recent.compareAndSet(before, Stream.concat(kept, Stream.of(line)).toList())) {
         return true;
       }
     }
   }
 
-  private static boolean isDue(Line line, List<Line> logged) {
+  /** Returns whether the rate limit allows a user another line, whatever it says. */
+  boolean hasRoom(long nowNs, String user) {
+    return hasRoom(nowNs, user, Objects.requireNonNull(recent.get()));
+  }
+
+  private static boolean hasRoom(long nowNs, String user, List<Line> logged) {
     int lines = 0;
     int userLines = 0;
     for (Line old : logged) {
-      boolean sameUser = old.user.equals(line.user);
-      if (sameUser && old.action.equals(line.action) && line.isWithin(REPEAT_INTERVAL_NS, old)) {
-        return false;
-      }
-      if (line.isWithin(MINUTE_NS, old)) {
+      if (old.isWithin(MINUTE_NS, nowNs)) {
         lines++;
-        userLines += sameUser ? 1 : 0;
+        userLines += old.user.equals(user) ? 1 : 0;
       }
     }
     return lines < LINES_PER_MINUTE && userLines < USER_LINES_PER_MINUTE;
