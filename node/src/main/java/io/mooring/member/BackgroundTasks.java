@@ -72,6 +72,8 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
             directory.revisionSamples(), directory::replace, core.opened.readers);
     if (directory.clearPromotionMarker()) {
       core.store().outages().skipStartupGracePeriod();
+    } else {
+      core.store().outages().onStartup();
     }
     List<Dependents.Format> dialects = Dialect.formats(); // scans the class path
     return new LeaseVerticle<>(

@@ -216,6 +216,7 @@ final class MemberStartup {
       role.awaitCaughtUp(core, catalogue);
       clientPorts = listenForClients(api);
     }
+    core.store().outages().onClientPortsOpened();
     background.storeTasks.leases().onClientPortsOpened();
     corruption.start();
     RegistryVerticle registry = api.registry().verticle();

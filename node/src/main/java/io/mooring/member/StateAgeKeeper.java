@@ -18,8 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Carries {@link Consensus#stateAgeNs} across restarts in a {@link StateAgeFile}, so that a process
  * that restarts during a partition still knows how stale it is, and {@code mooring recover} can
- * show how stale a read replica was. The time between two runs is measured by the wall clock. Runs
- * on the log-files thread.
+ * show how stale a read replica was. The age at startup is also the length of this member's outage.
+ * The time between two runs is measured by the wall clock. Runs on the log-files thread.
  */
 final class StateAgeKeeper extends Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(StateAgeKeeper.class);
@@ -43,7 +43,9 @@ final class StateAgeKeeper extends Periodic {
     long nowMs = clock.unixMs();
     // A time in the future means that the clock was set back, by an unknown amount.
     if (saved != null && saved.unixMs() > 0 && saved.unixMs() <= nowMs) {
-      raft.restoreStateAge(saved.index(), TimeUnit.MILLISECONDS.toNanos(nowMs - saved.unixMs()));
+      long ageNs = TimeUnit.MILLISECONDS.toNanos(nowMs - saved.unixMs());
+      raft.restoreStateAge(saved.index(), ageNs);
+      core.store().outages().restoreDowntime(ageNs);
     }
   }
 

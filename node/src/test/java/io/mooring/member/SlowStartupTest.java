@@ -3,16 +3,22 @@ package io.mooring.member;
 import static io.mooring.testing.TestCluster.until;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseGrantResponse;
 import io.mooring.api.etcdserverpb.MoveLeaderRequest;
 import io.mooring.api.etcdserverpb.MoveLeaderResponse;
+import io.mooring.api.etcdserverpb.PutRequest;
+import io.mooring.api.etcdserverpb.PutResponse;
 import io.mooring.eventloop.Clock;
 import io.mooring.member.control.ControlledMember;
+import io.mooring.member.datadir.StateAgeFile;
 import io.mooring.net.gateway.RawExchange;
+import io.mooring.outage.OutageHistory;
 import io.mooring.testing.RawClient;
 import io.mooring.testing.TestCluster;
 import io.mooring.testing.Tools;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -28,6 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SlowStartupTest {
 
   private static final long LEASE = 7;
+  private static final long CHECK_LEASE = 8;
   private static final long TTL_SECONDS = 100;
 
   @TempDir Path directory;
@@ -36,7 +43,7 @@ class SlowStartupTest {
   void aLeaseKeepsItsTtlUntilThePortsOpen() {
     try (TestCluster cluster = new TestCluster(directory)) {
       cluster.found("a");
-      grant(cluster, "a");
+      grant(cluster, "a", LEASE);
       cluster.stop("a");
 
       try (SlowMember slow = new SlowMember(cluster, "a")) {
@@ -57,21 +64,61 @@ class SlowStartupTest {
       cluster.lead("a");
       ControlledMember a = cluster.leader();
       long slowId = cluster.id("c");
-      grant(cluster, "a");
+      grant(cluster, "a", LEASE);
       cluster.stop("c");
 
       try (SlowMember slow = new SlowMember(cluster, "c")) {
-        cluster.call(
-            "a",
-            "Maintenance/MoveLeader",
-            MoveLeaderRequest.newBuilder().setTargetID(slowId).build(),
-            MoveLeaderResponse.getDefaultInstance());
+        moveLeader(cluster, "a", slowId);
         assertThat(cluster.client("a").keepAlive(LEASE).getTTL()).isEqualTo(TTL_SECONDS);
 
         slow.outliveTtl();
 
         until(() -> !a.view().leases().contains(LEASE));
       }
+    }
+  }
+
+  @Test
+  void aLeaderWithClosedPortsKeepsTheTtlChecksOfItsOwnClients() {
+    try (TestCluster cluster = new TestCluster(directory)) {
+      cluster.found("a", "b", "c");
+      cluster.lead("a");
+      ControlledMember a = cluster.leader();
+      long slowId = cluster.id("c");
+      grant(cluster, "a", LEASE);
+      grant(cluster, "a", CHECK_LEASE);
+      PutRequest heartbeat =
+          PutRequest.newBuilder()
+              .setKey(ByteString.copyFromUtf8("/mooring/registry/alive/pay/1/ttl"))
+              .setLease(CHECK_LEASE)
+              .build();
+      cluster.call("a", "KV/Put", heartbeat, PutResponse.getDefaultInstance());
+      cluster.stop("c");
+
+      try (SlowMember slow = new SlowMember(cluster, "c")) {
+        moveLeader(cluster, "a", slowId);
+        assertThat(cluster.client("a").keepAlive(LEASE).getTTL()).isEqualTo(TTL_SECONDS);
+
+        slow.outliveTtl();
+
+        until(() -> !a.view().leases().contains(LEASE));
+        assertThat(a.view().leases().contains(CHECK_LEASE)).isTrue();
+      }
+    }
+  }
+
+  @Test
+  void theTimeSinceThePreviousRunIsAnOutage() throws IOException {
+    try (TestCluster cluster = new TestCluster(directory)) {
+      cluster.found("a");
+      cluster.startReplica("r", "a");
+      cluster.stop("r");
+      long stoppedMs = System.currentTimeMillis() - TimeUnit.SECONDS.toMillis(TTL_SECONDS);
+      new StateAgeFile(1, stoppedMs).write(directory.resolve("r"));
+
+      OutageHistory outages = cluster.startReplica("r", "a").core().store().outages();
+
+      until(() -> outages.sinceClientsBackNs(TimeUnit.SECONDS.toNanos(TTL_SECONDS)) == 0);
     }
   }
 
@@ -112,11 +159,19 @@ class SlowStartupTest {
     }
   }
 
-  private static void grant(TestCluster cluster, String name) {
+  private static void moveLeader(TestCluster cluster, String leader, long targetId) {
+    cluster.call(
+        leader,
+        "Maintenance/MoveLeader",
+        MoveLeaderRequest.newBuilder().setTargetID(targetId).build(),
+        MoveLeaderResponse.getDefaultInstance());
+  }
+
+  private static void grant(TestCluster cluster, String name, long leaseId) {
     cluster.call(
         name,
         "Lease/LeaseGrant",
-        LeaseGrantRequest.newBuilder().setID(LEASE).setTTL(TTL_SECONDS).build(),
+        LeaseGrantRequest.newBuilder().setID(leaseId).setTTL(TTL_SECONDS).build(),
         LeaseGrantResponse.getDefaultInstance());
   }
 

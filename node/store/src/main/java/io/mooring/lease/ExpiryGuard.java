@@ -236,7 +236,18 @@ final class ExpiryGuard {
 
   /** Records which process received the renewals of these leases. */
   void onRenewedThrough(long processId, int[] slots) {
-    RegionView view = settings == null ? RegionView.NONE : outages().regions();
+    if (settings == null) {
+      return;
+    }
+    // A process that is shutting down still completes its requests. Such a renewal doesn't show
+    // that the client has found a working member, so it must not forfeit the grace period.
+    Long unavailableSinceNs = outages().unavailableSinceNs(processId);
+    for (int i = 0; unavailableSinceNs != null && i < slots.length; i++) {
+      if (slots[i] != DeadlineQueue.NOT_FOUND) {
+        lastSeenNs.set(slots[i], Math.min(lastSeenNs.getLong(slots[i]), unavailableSinceNs));
+      }
+    }
+    RegionView view = outages().regions();
     if (view.regions().isEmpty() && renewedIn.isEmpty()) {
       return;
     }

@@ -14,13 +14,15 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * This member's record of recent periods in which the cluster left clients without responses. Every
- * member keeps its own record, so a new leader knows what happened before its election.
+ * member keeps its own record, so a new leader knows what happened before its election. The record
+ * is not stored, so after a restart it begins with this member's own downtime.
  *
- * <p>An outage is a period in which there is no leader, this process is paused, or another member
- * is disconnected or has its client ports closed. A read replica counts while {@link
+ * <p>An outage is a period in which there is no leader, this process is paused or restarting, or
+ * another member is disconnected or has its client ports closed. A read replica counts while {@link
  * MemberLinks#replicas} lists it as stopped or lost. {@link DeferralPolicy} determines when the
  * affected clients are expected back.
  *
@@ -48,7 +50,9 @@ public final class OutageHistory {
 
   private final List<Outage> pastOutages = new ArrayList<>();
   private boolean hasKnownLeader;
+  private long downSinceNs;
 
+  private volatile boolean starting;
   private volatile List<Outage> recent = List.of();
   private volatile int disconnectedMembers;
 
@@ -71,6 +75,7 @@ public final class OutageHistory {
     this.members = members;
     this.memberId = memberId;
     this.minPauseNs = minPauseNs;
+    this.downSinceNs = clock.nowNs();
   }
 
   /**
@@ -80,6 +85,37 @@ public final class OutageHistory {
    */
   public void skipStartupGracePeriod() {
     hasKnownLeader = true;
+  }
+
+  /**
+   * Records how long ago the previous run ended. Otherwise only the startup itself counts as an
+   * outage. Must be called before {@link #onStartup}.
+   */
+  public void restoreDowntime(long lengthNs) {
+    downSinceNs = clock.nowNs() - lengthNs;
+  }
+
+  /**
+   * Counts this member as unavailable until {@link #onClientPortsOpened}, as the other members do.
+   * It may become the leader before its own clients are back. Must be called before the first
+   * {@link #observe}.
+   */
+  public void onStartup() {
+    ongoing.put(memberId, downSinceNs);
+    starting = true;
+  }
+
+  /** Ends the outage that {@link #onStartup} began. Any thread. */
+  public void onClientPortsOpened() {
+    starting = false;
+  }
+
+  /**
+   * Returns when a member or read replica became unavailable, or null if it is available. Must be
+   * called on the updating loop.
+   */
+  public @Nullable Long unavailableSinceNs(long processId) {
+    return ongoing.get(processId);
   }
 
   /** Returns the number of other members that this one is not connected to. */
@@ -144,6 +180,9 @@ public final class OutageHistory {
           || replica.getState() == ReplicaStatus.State.LOST) {
         failing.add(replica.getId());
       }
+    }
+    if (starting) {
+      failing.add(memberId);
     }
     if (leaderId == 0) {
       failing.add(CLUSTER);

@@ -143,6 +143,19 @@ class OutageGraceTest {
   }
 
   @Test
+  @Covers("G2")
+  void aRenewalThatAMemberCompletesDuringItsShutdownKeepsTheGrace() {
+    world.unreachable.add(3L);
+    run(1);
+    Future<long[]> renewed =
+        leases().renewals().renewForwarded(world.client, new long[] {INSTANCE}, 3, world.term);
+    run(1);
+    assertThat(renewed.result()).containsOnly(TTL);
+
+    assertInstanceExpiresAfter(FIVE_MINUTES + TTL - 2);
+  }
+
+  @Test
   void aShortOutageGivesAShortGrace() {
     world.unreachable.add(3L);
     run(10);
@@ -200,6 +213,50 @@ class OutageGraceTest {
     addMember();
     world.lead(3);
     assertInstanceExpiresAfter(FIVE_MINUTES + TTL);
+  }
+
+  @Test
+  @Covers("G2")
+  void aRestartedMemberThatTakesOverCountsItsOwnDowntime() {
+    restartThirdMember(100).onClientPortsOpened();
+    run(1);
+    world.lead(3);
+
+    run(TTL + 2);
+    assertThat(world.expired).containsExactlyInAnyOrder(PLAIN, MIXED, WITHOUT_KEYS);
+    assertInstanceExpiresAfter(100 - 2);
+  }
+
+  @Test
+  @Covers("G2")
+  void aLeaderWhosePortsAreStillClosedGivesTheGrace() {
+    OutageHistory restarted = restartThirdMember(0);
+    world.lead(3);
+
+    run(2 * TTL);
+    assertThat(world.expired).containsExactlyInAnyOrder(PLAIN, MIXED, WITHOUT_KEYS);
+    restarted.onClientPortsOpened();
+    assertInstanceExpiresAfter(2 * TTL + 1 + TTL);
+  }
+
+  @Test
+  @Covers("G3")
+  void aRestartDelaysNothingOnceItsClientsAreBack() {
+    restartThirdMember(5).onClientPortsOpened();
+    run(10);
+    world.lead(3);
+
+    assertInstanceExpiresAfter(TTL + 1);
+  }
+
+  /** Starts member 3, which follows member 1 and has its client ports closed. */
+  private OutageHistory restartThirdMember(int downSeconds) {
+    addMember();
+    OutageHistory outages = world.members.getLast().outages;
+    outages.restoreDowntime(downSeconds * SECOND);
+    outages.onStartup();
+    run(1);
+    return outages;
   }
 
   @Test
