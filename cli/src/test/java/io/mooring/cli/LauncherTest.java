@@ -136,6 +136,14 @@ class LauncherTest {
   }
 
   @Test
+  void onlyChoosingACollectorReplacesTheDefaultOne() throws Exception {
+    environment.put("MOORING_JAVA_OPTS", "-XX:+UseNUMA -XX:+DisableExplicitGC");
+    assertThat(run("off")).contains("+UseParallelGC");
+    environment.put("MOORING_JAVA_OPTS", "-XX:+UseZGC -XX:+DisableExplicitGC");
+    assertThat(run("off")).doesNotContain("+UseParallelGC");
+  }
+
+  @Test
   void trainingReplacesAMissingArchiveForShortCommands() throws Exception {
     letExit(0);
     run("only");
