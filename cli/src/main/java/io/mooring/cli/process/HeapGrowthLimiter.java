@@ -80,22 +80,34 @@ final class HeapGrowthLimiter {
   /**
    * Creates a limiter for one heap.
    *
+   * @param liveBytes the old generation's usage after the last full collection, or 0 if none has
+   *     run
    * @param usedBytes the old generation's usage, including garbage
    * @param deleting whether a large delete is running
    * @param collect runs a full collection
    */
   HeapGrowthLimiter(
       Budget budget,
+      long liveBytes,
       LongSupplier usedBytes,
       BooleanSupplier deleting,
       Runnable collect,
       LongSupplier clockNs) {
     this.budget = budget;
+    this.liveBytes = liveBytes;
     this.deleting = deleting;
     this.usedBytes = usedBytes;
     this.collect = collect;
     this.clockNs = clockNs;
     this.notBeforeNs = clockNs.getAsLong();
+  }
+
+  /** Runs a full collection now, unless the heap is too large for a short pause. */
+  static void collectIfSmall() {
+    Runtime jvm = Runtime.getRuntime();
+    if (jvm.totalMemory() - jvm.freeMemory() <= Budget.USUAL.maxUsedBytes) {
+      System.gc();
+    }
   }
 
   /** Monitors this process's heap until it exits, if the JVM's garbage collector needs limiting. */
@@ -119,7 +131,12 @@ final class HeapGrowthLimiter {
         }
         HeapGrowthLimiter limiter =
             new HeapGrowthLimiter(
-                budget, () -> pool.getUsage().getUsed(), deleting, System::gc, loop::nowNs);
+                budget,
+                pool.getCollectionUsage().getUsed(),
+                () -> pool.getUsage().getUsed(),
+                deleting,
+                System::gc,
+                loop::nowNs);
         Periodic.of(loop, CHECK_INTERVAL_NS, limiter::check).start();
       }
     }

@@ -101,6 +101,10 @@ final class RequestWarmUp implements EmbeddedMember.Listener {
     } catch (IOException | RuntimeException e) {
       LOG.debug("warm-up failed", e);
     }
+    // Much of the temporary member has been promoted. Free it before a client can notice the pause.
+    if (shouldContinue.getAsBoolean()) {
+      HeapGrowthLimiter.collectIfSmall();
+    }
   }
 
   /**

@@ -13,11 +13,13 @@ class HeapGrowthLimiterTest {
   private long nowMs;
   private int collections;
   private boolean deleting;
+  private long knownLiveMib;
   private HeapGrowthLimiter growth = within(HeapGrowthLimiter.Budget.USUAL);
 
   private HeapGrowthLimiter within(HeapGrowthLimiter.Budget budget) {
     return new HeapGrowthLimiter(
         budget,
+        knownLiveMib << 20,
         () -> (liveMib + garbageMib) << 20,
         () -> deleting,
         this::collect,
@@ -44,6 +46,16 @@ class HeapGrowthLimiterTest {
     assertThat(collections).isZero();
     run(1_000, 1);
     assertThat(garbageMib).isLessThan(64);
+  }
+
+  @Test
+  void dataThatSurvivedAnEarlierCollectionIsNotGrowth() {
+    knownLiveMib = liveMib;
+    growth = within(HeapGrowthLimiter.Budget.USUAL);
+    run(63, 1);
+    assertThat(collections).isZero();
+    run(1, 1);
+    assertThat(collections).isOne();
   }
 
   @Test

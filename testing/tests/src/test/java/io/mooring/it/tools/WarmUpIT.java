@@ -41,6 +41,7 @@ class WarmUpIT {
     Path temporary = Files.createDirectory(directory.resolve("tmp"));
     try (ServerProcess member = start(temporary, "first")) {
       assertThat(loadedClasses("first")).contains(LOAD_GENERATOR).doesNotContain(BENCHMARK);
+      assertThat(directory.resolve("first.gc")).content().contains("System.gc()");
       assertThat(member.output())
           .doesNotContain("temporary", "warm-up")
           .containsOnlyOnce("ready to serve");
@@ -55,6 +56,7 @@ class WarmUpIT {
     try (ServerProcess member = start(temporary, "second")) {
       assertThat(member.isAlive()).isTrue();
       assertThat(loadedClasses("second")).contains("io.mooring.").doesNotContain(LOAD_GENERATOR);
+      assertThat(directory.resolve("second.gc")).content().doesNotContain("System.gc()");
     }
   }
 
@@ -159,6 +161,7 @@ class WarmUpIT {
         List.of(
             "-Dmooring.warmUp=true",
             "-Djava.io.tmpdir=" + temporary,
+            "-Xlog:gc:file=" + directory.resolve(run + ".gc"),
             "-Xlog:class+load:file=" + directory.resolve(run)));
     command.addAll(
         List.of(
