@@ -13,8 +13,10 @@ import io.mooring.cli.Terminal;
 import io.mooring.client.Get;
 import io.mooring.client.MooringClient;
 import io.mooring.member.bootstrap.StoppedMember.Survivor;
+import io.mooring.member.datadir.DataDirectory;
 import io.mooring.member.datadir.DataFile;
 import io.mooring.member.datadir.Identity;
+import io.mooring.member.datadir.MemberFolder;
 import io.mooring.member.datadir.StateAgeFile;
 import io.mooring.net.http.MemberFixture;
 import io.mooring.raft.core.EntryId;
@@ -176,6 +178,29 @@ class ReplicaPromotionTest {
 
     Files.delete(DataFile.DIRECTORIES.in(root));
     assertThatThrownBy(() -> recover("r")).hasMessageContaining("never caught up");
+  }
+
+  @Test
+  void anInterruptedPromotionContinuesAsAPromotion() throws IOException {
+    start("a");
+    start("r", "--read-replica", "--initial-cluster=" + cluster.initialCluster("a"));
+    cluster.put("r", "kept");
+    cluster.stop("r");
+    cluster.stop("a");
+    Path root = directory.resolve("r");
+    try (DataDirectory data = DataDirectory.open(root, requireNonNull(MemberFolder.format(root)))) {
+      data.promoteReplica(); // changes the IDs, but not yet the membership
+    }
+
+    assertThat(recover("r")).containsPattern("read replica +r ").contains("new peer URLs");
+    promote("r");
+    assertThat(terminal.ignoredOptions()).isEmpty();
+    assertThat(recover("r")).as("once it is complete").doesNotContain("read replica");
+
+    start("r");
+    cluster.put("r", "new");
+    cluster.join("b", false, "r");
+    assertThat(retry(() -> currentKeys("b"))).containsExactly("kept", "new");
   }
 
   @Test

@@ -159,6 +159,10 @@ class UserCommandsTest {
         List.of("a/b", "pay,eu", "pay --calls a,,b", "pay --calls a/b/c", "pay --calls a*")) {
       assertRefused("auth service " + arguments, "must be a service name");
     }
+    for (String host :
+        List.of("a.service.test.ns.mooring", "a.service.test.NS.mooring.", "b,a.ns.mooring")) {
+      assertRefused("auth service pay --calls " + host, "NAMESPACE/NAME, not the host name");
+    }
     assertRefused("auth service pay --calls Test/a", "namespace", "lowercase");
     assertRefused("auth service pay -n Test", "namespace", "lowercase");
     assertRefused("auth service pay --grant nobody", "user nobody does not exist");
