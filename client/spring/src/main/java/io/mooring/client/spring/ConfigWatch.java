@@ -139,8 +139,13 @@ final class ConfigWatch implements SmartLifecycle {
       if (!failing) {
         failing = true;
         String access = "read " + String.join(" and ", imported.directories());
-        String cause = Diagnosis.of(error, imported.settings().properties(), access);
-        LOG.log(Level.WARNING, "Cannot watch the configuration; retrying: " + cause);
+        var _ =
+            PartitionedReplica.diagnose(error, client, imported.settings().properties(), access)
+                .thenAccept(cause -> {
+                  if (failing && !thread.isShutdown()) {
+                    LOG.log(Level.WARNING, "Cannot watch the configuration; retrying: " + cause);
+                  }
+                });
       }
       var _ = thread.schedule(task, RETRY_DELAY_S, TimeUnit.SECONDS);
     }

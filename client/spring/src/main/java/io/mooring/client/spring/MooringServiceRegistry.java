@@ -35,6 +35,10 @@ import org.springframework.cloud.client.serviceregistry.ServiceRegistry;
 final class MooringServiceRegistry implements ServiceRegistry<Registration>, AutoCloseable {
   private static final System.Logger LOG = System.getLogger(MooringServiceRegistry.class.getName());
   private static final int RETRY_DELAY_S = 2;
+  private static final String RETRY_MESSAGE = "Cannot register in Mooring yet: ";
+
+  /** Stands for every failure that an outage causes, because their messages vary by attempt. */
+  private static final String OUTAGE = "Mooring is still unavailable";
 
   /**
    * Maps Mooring's status names, and their equivalents in the Eureka and Consul starters, to
@@ -83,7 +87,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
     }
     CompletableFuture<Void> attempt = store(entry);
     if (!properties.registration().failFast()) {
-      retryOnFailure(attempt, entry, whenStored);
+      retryOnFailure(attempt, entry, whenStored, "");
       return;
     }
     try {
@@ -93,7 +97,7 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
             "The Mooring read replica has no leader; registering "
                 + entry.key
                 + " once it has one");
-        retryOnFailure(attempt, entry, whenStored);
+        retryOnFailure(attempt, entry, whenStored, OUTAGE);
         return;
       }
       await(attempt);
@@ -207,7 +211,13 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
             keys.stream().map(this::remove).toArray(CompletableFuture<?>[]::new)));
   }
 
-  private void retryOnFailure(CompletableFuture<Void> attempt, Entry entry, Runnable whenStored) {
+  /**
+   * Retries until the instance is stored, and warns whenever the problem changes.
+   *
+   * @param reported the problem that was last reported; empty if there is none
+   */
+  private void retryOnFailure(
+      CompletableFuture<Void> attempt, Entry entry, Runnable whenStored, String reported) {
     var _ =
         attempt.whenCompleteAsync(
             (stored, failure) -> {
@@ -215,11 +225,10 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
                 return;
               }
               if (failure != null) {
-                String cause = explain(failure, entry.service);
-                LOG.log(Level.WARNING, "Cannot register in Mooring yet: " + cause);
+                String problem = report(failure, entry, reported);
                 var _ =
                     retries.schedule(
-                        () -> retryOnFailure(store(entry), entry, whenStored),
+                        () -> retryOnFailure(store(entry), entry, whenStored, problem),
                         RETRY_DELAY_S,
                         TimeUnit.SECONDS);
                 return;
@@ -233,14 +242,44 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
             retries);
   }
 
+  /** Logs a failed attempt, as a warning only if its problem is new, and returns the problem. */
+  private String report(Throwable failure, Entry entry, String reported) {
+    MooringException outage =
+        unwrap(failure) instanceof MooringException error
+                && Diagnosis.isUnavailable(error, properties)
+            ? error
+            : null;
+    String problem = outage == null ? explain(failure, entry.service) : OUTAGE;
+    if (problem.equals(reported)) {
+      LOG.log(Level.DEBUG, RETRY_MESSAGE + problem);
+    } else if (outage == null) {
+      LOG.log(Level.WARNING, RETRY_MESSAGE + problem);
+    } else {
+      var _ =
+          PartitionedReplica.diagnose(outage, client, properties, accessFor(entry.service))
+              .thenAccept(cause -> {
+                if (isPending(entry)) {
+                  LOG.log(Level.WARNING, RETRY_MESSAGE + cause);
+                }
+              });
+    }
+    return problem;
+  }
+
   /** Explains why a service could not be registered, and how to fix it. */
   private String explain(Throwable failure, String service) {
-    Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    if (!(cause instanceof MooringException error)) {
-      return String.valueOf(cause);
-    }
-    String access = AdapterFormat.describeRegistrationAccess(registry.namespace(), service);
-    return Diagnosis.of(error, properties, access);
+    Throwable cause = unwrap(failure);
+    return cause instanceof MooringException error
+        ? Diagnosis.of(error, properties, accessFor(service))
+        : String.valueOf(cause);
+  }
+
+  private String accessFor(String service) {
+    return AdapterFormat.describeRegistrationAccess(registry.namespace(), service);
+  }
+
+  private static @Nullable Throwable unwrap(Throwable failure) {
+    return failure instanceof CompletionException ? failure.getCause() : failure;
   }
 
   /** Registers or updates the instance once any attempt in progress has finished. */
@@ -326,6 +365,10 @@ final class MooringServiceRegistry implements ServiceRegistry<Registration>, Aut
 
   private Status effectiveStatus(Entry entry) {
     return entry.override == Status.UP && entry.followsReadiness ? readiness : entry.override;
+  }
+
+  private synchronized boolean isPending(Entry entry) {
+    return isCurrent(entry) && entry.stored == null;
   }
 
   private synchronized boolean isCurrent(Entry entry) {

@@ -4,6 +4,7 @@ import static io.mooring.client.BlockingClient.await;
 
 import io.mooring.client.MemberStatus;
 import io.mooring.client.MooringClient;
+import io.mooring.client.MooringException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -29,9 +30,7 @@ final class PartitionedReplica {
     CompletableFuture<Boolean> done = call.handle((result, failure) -> true);
     while (!await(done.copy().completeOnTimeout(false, delayMs, TimeUnit.MILLISECONDS))) {
       CompletableFuture<MemberStatus> status = client.cluster().status();
-      CompletableFuture<Boolean> partitioned =
-          status.handle((found, failure) ->
-              failure == null && found.isReadReplica() && found.leaderId() == 0);
+      CompletableFuture<Boolean> partitioned = isPartitioned(status);
       await(CompletableFuture.anyOf(done, partitioned));
       status.cancel(false);
       if (!call.isDone() && partitioned.join()) {
@@ -39,5 +38,25 @@ final class PartitionedReplica {
       }
     }
     return false;
+  }
+
+  /**
+   * Like {@link Diagnosis#of}, but first asks for the server's status if Mooring seems unavailable,
+   * because a call to a partitioned replica times out just like one to a wrong endpoint.
+   */
+  static CompletableFuture<String> diagnose(
+      MooringException error, MooringClient client, MooringProperties properties, String access) {
+    String diagnosis = Diagnosis.of(error, properties, access);
+    if (!Diagnosis.isUnavailable(error, properties)) {
+      return CompletableFuture.completedFuture(diagnosis);
+    }
+    return isPartitioned(client.cluster().status())
+        .thenApply(partitioned ->
+            partitioned ? "the read replica is reachable, but has no leader" : diagnosis);
+  }
+
+  private static CompletableFuture<Boolean> isPartitioned(CompletableFuture<MemberStatus> status) {
+    return status.handle(
+        (found, failure) -> failure == null && found.isReadReplica() && found.leaderId() == 0);
   }
 }

@@ -3,6 +3,7 @@ package io.mooring.client.spring;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 
 import io.mooring.client.MooringClient;
 import io.mooring.client.ServiceInstance;
@@ -13,6 +14,8 @@ import java.time.Duration;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.springframework.boot.builder.SpringApplicationBuilder;
 import org.springframework.cloud.client.discovery.DiscoveryClient;
 import org.springframework.cloud.client.loadbalancer.LoadBalancerClient;
@@ -63,6 +66,35 @@ class PartitionedReplicaIT extends StarterFixture {
                   .anyMatch(instance -> instance.status() == Status.UP));
       shop.close();
       optional.close();
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void theLogNamesThePartitionOnceAndDoesNotBlameTheEndpoints(boolean failFast) {
+    try (MooringCluster cluster =
+        MooringCluster.builder().user("app", "secret", "/").readReplicas(1).start()) {
+      ClusterMember[] region = cluster.readReplicas().toArray(ClusterMember[]::new);
+      cluster.advance(Duration.ofSeconds(1)); // waits until the replica has caught up
+      cluster.partition(region);
+
+      LogLines log = new LogLines();
+      ConfigurableApplicationContext shop =
+          run(
+              shopAt(region, "optional:mooring:")
+                  .properties(
+                      "mooring.timeout=8s",
+                      "mooring.registration.fail-fast=" + failFast,
+                      "logging.level." + MooringServiceRegistry.class.getName() + "=debug")
+                  .initializers(log));
+
+      soon().until(() -> log.toString().matches("(?s).*(DEBUG Cannot register|endpoints).*"));
+      assertThat(log.toString()).doesNotContain("mooring.endpoints");
+      assertThat(log.toString().lines())
+          .filteredOn(line -> line.startsWith("WARN") && line.contains("register"))
+          .singleElement(STRING)
+          .contains("read replica", "has no leader");
+      shop.close();
     }
   }
 
