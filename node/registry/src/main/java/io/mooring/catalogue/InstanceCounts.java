@@ -12,6 +12,9 @@ public final class InstanceCounts {
 
   private static final List<Layout> LAYOUTS = List.of(Layout.values());
 
+  /** The counts of no instances. */
+  public static final InstanceCounts NONE = new InstanceCounts();
+
   private final int[] byStatus;
   private final int[] byLayout;
   private int upWithConsulWeights;
@@ -19,6 +22,13 @@ public final class InstanceCounts {
   InstanceCounts() {
     byStatus = new int[Status.values().length];
     byLayout = new int[LAYOUTS.size()];
+  }
+
+  /** Returns the total of several counts. */
+  public static InstanceCounts sum(List<InstanceCounts> parts) {
+    InstanceCounts sum = new InstanceCounts();
+    parts.forEach(sum::addAll);
+    return sum;
   }
 
   InstanceCounts copy() {

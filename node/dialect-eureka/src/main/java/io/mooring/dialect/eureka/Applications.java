@@ -111,8 +111,9 @@ final class Applications {
   private HttpReply encodeAll(ListRequest request) {
     List<EncodedApplication> encoded = new ArrayList<>();
     for (List<Service> services : applicationsIn(request.reading())) {
-      if (isVisible(request.reading(), services)) {
-        encoded.add(encode(request, services, null, Part.toList(services, request)));
+      Part part = Part.toList(services, request);
+      if (part == Part.LOCAL || isVisible(request.reading(), services)) { // LOCAL implies visible
+        encoded.add(encode(request, services, null, part));
       }
     }
     return listReply(request, FULL_LIST_VERSION, encoded);

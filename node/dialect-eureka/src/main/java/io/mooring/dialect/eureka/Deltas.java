@@ -135,11 +135,16 @@ final class Deltas {
     if (request.region().isEmpty()) {
       return reading.count(namespace);
     }
-    List<Service> listed = new ArrayList<>();
-    for (List<Service> services : names.byLowercaseName(reading.view(), namespace).values()) {
-      listed.addAll(request.staysLocal(services) ? request.localPartOf(services) : services);
+    // Grouping all services into applications would cost more than counting them.
+    List<InstanceCounts> listed = new ArrayList<>();
+    for (Service service : reading.view().servicesOf(namespace)) {
+      InstanceCounts local = request.countLocal(service);
+      boolean staysLocal =
+          local.count(Status.UP) > 0
+              || request.staysLocal(names.named(reading.view(), namespace, service.name()));
+      listed.add(staysLocal ? local : reading.filter().count(service));
     }
-    return reading.filter().count(listed);
+    return InstanceCounts.sum(listed);
   }
 
   private Map<String, Changes> changesByApplication(CatalogReading reading, long windowStartMs) {

@@ -2,6 +2,7 @@ package io.mooring.dialect.eureka;
 
 import io.mooring.api.registry.Regions;
 import io.mooring.catalogue.Instance;
+import io.mooring.catalogue.InstanceCounts;
 import io.mooring.catalogue.Service;
 import io.mooring.catalogue.Status;
 import io.mooring.dialect.RegistryAccess.CatalogReading;
@@ -28,14 +29,24 @@ record ListRequest(
         : services.stream().flatMap(service -> Stream.ofNullable(service.local())).toList();
   }
 
+  /** Counts the service's local instances that the caller may see. */
+  InstanceCounts countLocal(Service service) {
+    Service local = region.isEmpty() ? null : service.local();
+    return local == null ? InstanceCounts.NONE : reading.filter().count(local);
+  }
+
   /** Counts the application's local instances that are up, and that the caller may see. */
   int countLocalUp(List<Service> services) {
-    return reading.filter().count(localPartOf(services)).count(Status.UP);
+    int up = 0;
+    for (Service service : services) {
+      up += countLocal(service).count(Status.UP);
+    }
+    return up;
   }
 
   /** Returns whether to list only the application's local instances; see {@link Regions#choose}. */
   boolean staysLocal(List<Service> services) {
-    return !region.isEmpty() && countLocalUp(services) > 0;
+    return countLocalUp(services) > 0;
   }
 
   boolean isLocal(Instance instance) {

@@ -247,6 +247,26 @@ class RegionListsIT {
     }
 
     assertThat(lists).map(List::size).containsExactly(1, 3, 1, 1, 4, 1);
+    awaitDeltaHash("UP_1_");
+  }
+
+  @Test
+  void aDeltasHashCodeChoosesTheRegionForAllSpellingsOfAnApplication() {
+    eu.catalog.put(
+        "/services/Pay/eu-1",
+        "{'id':'eu-1','name':'Pay','endpoints':['http://eu:80'],'metadata':{'region':'eu'}}",
+        0);
+    registerInEureka(us, eurekaInstance("pay", "us-1"));
+    registerInEureka(eu, eurekaInstance("cart", "eu-2"));
+    registerInEureka(us, eurekaInstance("cart", "us-2").put("status", "DOWN"));
+
+    assertThat(eureka(noRegion).hash("apps")).isEqualTo("DOWN_1_UP_3_");
+    assertThat(eureka(us).hash("apps")).isEqualTo("DOWN_1_UP_2_");
+    awaitDeltaHash("DOWN_1_UP_2_");
+  }
+
+  /** Polls as a client does, until the deltas no longer ask it to fetch the full list. */
+  private static void awaitDeltaHash(String expected) {
     Awaitility.await()
         .pollDelay(Duration.ZERO)
         .until(
@@ -254,7 +274,7 @@ class RegionListsIT {
               cluster.advance(Duration.ofSeconds(30));
               return eureka(us).hash("apps/delta");
             },
-            "UP_1_"::equals);
+            expected::equals);
   }
 
   /** Applies the current delta to a list of IDs and statuses, as a client does. */
