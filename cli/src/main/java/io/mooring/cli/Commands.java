@@ -146,7 +146,6 @@ public final class Commands {
           new Group(
               "Tools",
               new Line("Benchmark storage engines, or compare with etcd", BenchCommand.class),
-              new Line("Run a deterministic fault simulation", SimCommand.class),
               new Line(
                   "Print the shell completion script for bash and zsh", CompletionCommand.class),
               new Line(
@@ -154,13 +153,13 @@ public final class Commands {
                   VersionCommand.class,
                   HelpCommand.class)));
 
-  /** The commands in the overview, plus the hidden ones that train the JVM. */
+  /** The commands in the overview, plus the hidden ones: the simulator and JVM training. */
   private static final List<Class<?>> ALL =
       Stream.<Class<?>>concat(
               GROUPS.stream()
                   .flatMap(group -> group.lines().stream())
                   .flatMap(line -> line.commands().stream()),
-              Stream.of(TrainingCommand.class, ClientTrainingCommand.class))
+              Stream.of(SimCommand.class, TrainingCommand.class, ClientTrainingCommand.class))
           .toList();
 
   /**

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Option;
 
-/** The {@code mooring sim} command, which runs a {@link Simulation}. */
+/** Runs a {@link Simulation}. This hidden command is for Mooring's developers. */
 @CommandLine.Command(
     name = "sim",
+    hidden = true,
     description = {
       "Run a deterministic fault simulation and check Mooring's guarantees.",
       "",

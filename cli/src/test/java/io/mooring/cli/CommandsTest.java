@@ -148,6 +148,12 @@ class CommandsTest {
     Commands.model().getSubcommands().values().forEach(this::assertHelp);
   }
 
+  @Test
+  void theSimulatorIsHiddenButHasItsOwnHelp() {
+    assertThat(terminal.output("help")).doesNotContainPattern("\\bsim");
+    assertThat(terminal.output("help sim")).startsWith("Usage: mooring sim").contains("--seed");
+  }
+
   private void assertHelp(CommandLine command) {
     String whole = command.getCommandSpec().qualifiedName();
     String name = whole.substring("mooring ".length());
