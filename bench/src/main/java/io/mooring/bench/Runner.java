@@ -58,8 +58,13 @@ final class Runner {
   }
 
   private void runRound(String series, int round) throws IOException {
+    List<ConnectedTarget> order = Rounds.order(round, targets);
+    if (round == workload.order.size()) { // a later series repeats the order
+      workload.order.add(
+          order.stream().filter(it -> !it.hasFailed).map(ConnectedTarget::name).toList());
+    }
     forEach(
-        Rounds.order(round, targets),
+        order,
         target -> {
           workload.rounds.announce(series, round, target.name());
           workload.measure(turn(target, series));

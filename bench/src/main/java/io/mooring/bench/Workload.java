@@ -64,6 +64,9 @@ abstract class Workload {
   final Set<String> warnings = new LinkedHashSet<>();
   Latencies latencies = new Latencies("");
 
+  /** The names of each round's targets, in the order of their turns. */
+  final List<List<String>> order = new ArrayList<>();
+
   /** Interval between the points of the timelines. */
   int stepSeconds;
 
@@ -228,6 +231,7 @@ abstract class Workload {
         .withDetails(detailMetrics())
         .withLatencies(latencies)
         .withCurves(curves())
+        .withOrder(List.copyOf(order))
         .withWarnings(reliabilityWarnings().values())
         .withWarnings(warnings)
         .withWarnings(warmUp.warnings())

@@ -275,6 +275,10 @@ public final class HtmlReport {
 
   private void appendRounds(Section section) {
     out.append("<details><summary>Individual rounds</summary><div class=\"scroll\"><table>\n");
+    if (!section.order().isEmpty()) {
+      Stream<String> order = section.order().stream().map(targets -> String.join(", ", targets));
+      appendRow("td", Report.row("Order of the targets", order));
+    }
     for (Metric metric : section.metrics()) {
       for (String target : metric.targets()) {
         Stream<String> values = metric.values(target).stream().map(metric.unit::format);

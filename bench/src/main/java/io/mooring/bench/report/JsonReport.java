@@ -152,6 +152,7 @@ public final class JsonReport {
     return new JsonObject()
         .put("name", section.name())
         .put("description", section.description())
+        .put("order", section.order())
         .put("metrics", metrics(section.metrics(), "rounds"))
         .put("details", metrics(section.details(), "rounds"))
         .put("latencies", latencies(section.latencies()))

@@ -18,6 +18,8 @@ import java.util.stream.Stream;
  * @param details additional metrics, shown in a table
  * @param latencies the samples from which the percentiles were computed
  * @param curves the time series
+ * @param order for each round, the targets in the order in which they were measured; empty if the
+ *     targets did not take turns
  * @param warnings the warnings that apply to these results
  */
 public record Section(
@@ -27,6 +29,7 @@ public record Section(
     List<Metric> details,
     Latencies latencies,
     Curves curves,
+    List<List<String>> order,
     List<String> warnings) {
 
   /**
@@ -41,25 +44,30 @@ public record Section(
   /** Creates a section that has only metrics. */
   public static Section of(String name, String description, List<Metric> metrics) {
     Curves none = new Curves(Map.of(), List.of(), 0);
-    return new Section(name, description, metrics, List.of(), new Latencies(""), none, List.of());
+    return new Section(
+        name, description, metrics, List.of(), new Latencies(""), none, List.of(), List.of());
   }
 
   public Section withDetails(List<Metric> details) {
-    return new Section(name, description, metrics, details, latencies, curves, warnings);
+    return new Section(name, description, metrics, details, latencies, curves, order, warnings);
   }
 
   public Section withLatencies(Latencies latencies) {
-    return new Section(name, description, metrics, details, latencies, curves, warnings);
+    return new Section(name, description, metrics, details, latencies, curves, order, warnings);
   }
 
   public Section withCurves(Curves curves) {
-    return new Section(name, description, metrics, details, latencies, curves, warnings);
+    return new Section(name, description, metrics, details, latencies, curves, order, warnings);
+  }
+
+  public Section withOrder(List<List<String>> order) {
+    return new Section(name, description, metrics, details, latencies, curves, order, warnings);
   }
 
   /** Returns a copy with additional warnings. */
   public Section withWarnings(Collection<String> more) {
     List<String> all = Stream.concat(warnings.stream(), more.stream()).distinct().toList();
-    return new Section(name, description, metrics, details, latencies, curves, all);
+    return new Section(name, description, metrics, details, latencies, curves, order, all);
   }
 
   /** Discards all rounds so far. */
@@ -89,7 +97,14 @@ public record Section(
     Curves curvesCopy =
         new Curves(new LinkedHashMap<>(curves.warmUp), copy(curves.timelines), curves.stepMs);
     return new Section(
-        name, description, copy(metrics), copy(details), latencies.copy(), curvesCopy, allWarnings);
+        name,
+        description,
+        copy(metrics),
+        copy(details),
+        latencies.copy(),
+        curvesCopy,
+        order,
+        allWarnings);
   }
 
   private static List<Metric> copy(List<Metric> all) {

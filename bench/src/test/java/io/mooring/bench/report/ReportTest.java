@@ -40,6 +40,7 @@ class ReportTest {
     latencies.add("lmdb", samples);
     latencies.add("lmdb", samples);
     return Section.of("put", "Puts <only>", List.of(metrics))
+        .withOrder(List.of(List.of("lmdb", "rocksdb"), List.of("rocksdb", "lmdb")))
         .withLatencies(latencies)
         .withCurves(new Section.Curves(Map.of("lmdb", List.of(1_000.0, 2_000.0)), List.of(), 500))
         .withWarnings(List.of("the machine was busy"));
@@ -119,6 +120,14 @@ class ReportTest {
         json.getJsonArray("sections").getJsonObject(0).getJsonArray("metrics").getJsonObject(0);
     assertThat(metric.getJsonObject("rounds").getJsonArray("lmdb"))
         .containsExactly(61_180.0, 60_000.0, 64_000.0);
+  }
+
+  @Test
+  void showsTheOrderOfTheTargetsInEachRound() throws IOException {
+    assertThat(JsonReport.of(report()))
+        .contains("\"order\":[[\"lmdb\",\"rocksdb\"],[\"rocksdb\",\"lmdb\"]]");
+    assertThat(HtmlReport.of(report()))
+        .contains("<td>Order of the targets</td>\n<td>lmdb, rocksdb</td>\n<td>rocksdb, lmdb</td>");
   }
 
   @Test
