@@ -40,7 +40,8 @@ import picocli.CommandLine.Option;
             + " Add --production for TLS and authentication.")
 final class FleetBench extends RegistryPreset {
   private static final int DEFAULT_SECONDS = 5;
-  static final int CONCURRENT_CONNECTS = 32;
+  private static final int CONCURRENT_CONNECTS = 32;
+  private static final int GENERATOR_WARM_UP_CONNECTS_PER_CLIENT = 4;
   private static final int MAX_WARM_UP_PASSES = 3;
 
   /** Figures that explain the main ones. */
@@ -139,6 +140,30 @@ final class FleetBench extends RegistryPreset {
     super.restore(connectedTarget);
   }
 
+  /**
+   * Warms up the load generator, whose JIT compilation would otherwise count against the first
+   * target. It runs against every target, because their responses take different code paths. The
+   * members are then discarded, since each round starts new ones.
+   */
+  @Override
+  void warmUp(Turn turn) throws IOException {
+    if (loads.isEnabled()) {
+      return; // that mode warms up with its own loads, and keeps the members
+    }
+    progress.startStep(turn.name + ": warming up the load generator");
+    try (RegistryScenario scenario = prepare(turn);
+        TransientClients transientClients = transientClients(scenario)) {
+      populate(scenario);
+      if (normalLoad.isEnabled()) {
+        normalLoad.warmUpLoadGenerator(scenario);
+      } else {
+        int connects = GENERATOR_WARM_UP_CONNECTS_PER_CLIENT * shape().clients();
+        await(transientClients.runConnections(number -> number < connects), TIMEOUT_SECONDS);
+      }
+    }
+    turn.target.servers().killAndForget();
+  }
+
   @Override
   void measure(Turn turn) throws IOException {
     if (loads.isEnabled()) {
@@ -167,6 +192,12 @@ final class FleetBench extends RegistryPreset {
             ? turn.target.connector
             : production.forManyClients(turn.target.connector);
     return new RegistryScenario(this, turn.target, connector, shape());
+  }
+
+  /** Connects the clients, registers their instances and starts their watches. */
+  static void populate(RegistryScenario scenario) throws IOException {
+    await(scenario.clients.connect(CONCURRENT_CONNECTS), TIMEOUT_SECONDS);
+    scenario.populate();
   }
 
   TransientClients transientClients(RegistryScenario scenario) {
@@ -224,7 +255,7 @@ final class FleetBench extends RegistryPreset {
       warmJobs.put(lists, () -> registry.listAtFullSpeed(during(seconds)));
       warmJobs.put(warmConnections, () -> transientClients.runConnections(during(seconds)));
       warmJobs.put(clientStartups, () -> transientClients.runStartups(during(seconds)));
-      warmUp(turn, warmJobs.values());
+      warmUpMembers(turn, warmJobs.values());
       for (Map.Entry<Job, Work> job : warmJobs.entrySet()) {
         measure(job.getKey(), turn, job.getValue());
       }
@@ -243,7 +274,7 @@ final class FleetBench extends RegistryPreset {
    * Repeats all jobs until the JIT compilers are idle, up to {@link #MAX_WARM_UP_PASSES} times. The
    * jobs share code, so a member's first run of one job makes it recompile code for the others.
    */
-  private void warmUp(Turn turn, Collection<Work> jobs) throws IOException {
+  private void warmUpMembers(Turn turn, Collection<Work> jobs) throws IOException {
     List<Long> members = turn.target.processes();
     double idleCompilerMs =
         TargetWarmUp.IDLE_COMPILER_MS_PER_SECOND * members.size() * seconds * jobs.size();

@@ -86,8 +86,7 @@ final class FleetLoads {
   /** Warms up a target with all loads, measures every round, and stops it. */
   void measure(Turn turn) throws IOException {
     try (RegistryScenario scenario = fleet.prepare(turn)) {
-      await(scenario.clients.connect(FleetBench.CONCURRENT_CONNECTS));
-      scenario.populate();
+      FleetBench.populate(scenario);
       fleet.progress.startStep("warming up " + turn.name);
       IntPredicate warmingUp = Waits.during(fleet.warmUpSeconds);
       for (int i = 0; i < loads.size() || warmingUp.test(i); i++) {

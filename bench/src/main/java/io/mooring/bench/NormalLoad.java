@@ -28,7 +28,7 @@ final class NormalLoad {
 
   private static final int DEFAULT_RATE = 500;
   private static final int FIRST_SECONDS = 60;
-  private static final int GENERATOR_WARM_UP_SECONDS = 30;
+  private static final int GENERATOR_WARM_UP_SECONDS = 15;
   private static final int GENERATOR_WARM_UP_RATE_FACTOR = 10;
   private static final int GENERATOR_WARM_UP_IN_FLIGHT = 200;
 
@@ -42,7 +42,6 @@ final class NormalLoad {
   private boolean restartsMember;
 
   private final FleetBench fleet;
-  private boolean generatorWarmedUp;
 
   NormalLoad(FleetBench fleet) {
     this.fleet = fleet;
@@ -77,15 +76,12 @@ final class NormalLoad {
 
   /** Starts new members and measures the warm-up, the warm period and optionally a restart. */
   void measure(Turn turn, int seconds) throws IOException {
-    if (!generatorWarmedUp) {
-      warmUpLoadGenerator(turn);
-    }
     int stepSeconds = stepSeconds(seconds);
     int warmUpSteps = fleet.warmUpSeconds / stepSeconds;
     int steps = warmUpSteps + seconds / stepSeconds;
     fleet.stepSeconds = stepSeconds;
     try (RegistryScenario scenario = fleet.start(turn)) {
-      populate(scenario);
+      FleetBench.populate(scenario);
       Sampler sampler = new Sampler(scenario, fleet.progress);
       scenario.traffic.start(rate(), Integer.MAX_VALUE);
       Period run = sampler.run(steps, stepSeconds, Sampler.Faults.NONE, fleet.resourceMeter);
@@ -103,21 +99,13 @@ final class NormalLoad {
     }
   }
 
-  /** Warms up the load generator's JIT against a throwaway cluster. */
-  private void warmUpLoadGenerator(Turn turn) throws IOException {
-    try (RegistryScenario scenario = fleet.start(turn)) {
-      populate(scenario);
-      fleet.progress.showStatus("warming up the load generator");
-      scenario.traffic.start(GENERATOR_WARM_UP_RATE_FACTOR * rate(), GENERATOR_WARM_UP_IN_FLIGHT);
-      Waits.pause(1_000L * Math.min(GENERATOR_WARM_UP_SECONDS, fleet.warmUpSeconds));
-      await(scenario.traffic.stop(LOSS_TIMEOUT_SECONDS));
-    }
-    generatorWarmedUp = true;
-  }
-
-  private static void populate(RegistryScenario scenario) throws IOException {
-    await(scenario.clients.connect(FleetBench.CONCURRENT_CONNECTS));
-    scenario.populate();
+  /**
+   * Sends enough of this load to a populated cluster for the load generator's JIT to compile it.
+   */
+  void warmUpLoadGenerator(RegistryScenario scenario) throws IOException {
+    scenario.traffic.start(GENERATOR_WARM_UP_RATE_FACTOR * rate(), GENERATOR_WARM_UP_IN_FLIGHT);
+    Waits.pause(1_000L * Math.min(GENERATOR_WARM_UP_SECONDS, fleet.warmUpSeconds));
+    await(scenario.traffic.stop(LOSS_TIMEOUT_SECONDS));
   }
 
   private void restartFollower(RegistryScenario scenario, int leader, int seconds)

@@ -146,6 +146,7 @@ class BenchIT {
         bench("fleet", "--production", "--instances=400", "--seconds=1", "--rounds=1")) {
       assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
       assertThat(bench.output())
+          .containsSubsequence("memory: warming up the load generator", "fleet 1 of 1, memory")
           .containsPattern("Instances replaced +[1-9]")
           .containsPattern("Service lists +[1-9]")
           .containsPattern("Client startups +[1-9]")
@@ -154,6 +155,7 @@ class BenchIT {
           .containsPattern("Registrations, new members +[1-9]")
           .doesNotContain("missed", "rejected", "failed");
     }
+    assertThat(pages.resolve("a.json")).content().contains("\"order\":[[\"memory\"]]");
   }
 
   @Test
