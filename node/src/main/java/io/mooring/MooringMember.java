@@ -23,8 +23,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * <p>A member does not interfere with its host application. It reads no environment variables, sets
  * no system or security properties, adds no shutdown hook, never exits the process, and logs only
  * through SLF4J. It has its own threads and its own Vert.x instance, which keep the JVM alive until
- * the member is closed. A JVM may run any number of members.
- * Native libraries, and the two daemon threads of LMDB's Java binding, remain until the JVM exits.
+ * the member is closed. A JVM may run any number of members. Native libraries, and the two daemon
+ * threads of LMDB's Java binding, remain until the JVM exits.
  *
  * <p>The standalone server makes these JVM-wide changes, which an application may want to copy:
  *

@@ -122,6 +122,7 @@ final class FleetBench extends RegistryPreset {
             "--loads cannot be used with --normal-load; add normal to --loads instead");
       }
       normalLoad.validateOptions();
+      turnsPerRound = normalLoad.turnsPerRound();
     } else {
       unusedOptions.add("--restart-member");
       if (loads.isEnabled()) {
@@ -169,14 +170,14 @@ final class FleetBench extends RegistryPreset {
     if (loads.isEnabled()) {
       loads.measure(turn);
     } else if (normalLoad.isEnabled()) {
-      normalLoad.measure(turn, (int) Math.ceil(seconds));
+      normalLoad.measure(turn);
     } else {
       saturate(turn);
     }
   }
 
   /** Starts new members, and then {@link #prepare}s them. */
-  RegistryScenario start(Turn turn) throws IOException {
+  private RegistryScenario start(Turn turn) throws IOException {
     turn.killAllTargets();
     turn.target.startEmpty();
     return prepare(turn);
@@ -318,7 +319,7 @@ final class FleetBench extends RegistryPreset {
       return loads.describe();
     }
     if (normalLoad.isEnabled()) {
-      return normalLoad.describe(shape, (int) Math.ceil(seconds));
+      return normalLoad.describe(shape);
     }
     return Text.format(
         "%,d clients with one connection each watch %d services and register %,d instances of"

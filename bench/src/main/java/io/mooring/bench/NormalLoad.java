@@ -13,12 +13,12 @@ import io.mooring.bench.support.Text;
 import io.mooring.loadclient.Waits;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.ToDoubleBiFunction;
 import java.util.function.ToDoubleFunction;
-import java.util.stream.IntStream;
 import picocli.CommandLine.Option;
 
 /** The mode of {@link FleetBench} that measures CPU time and latency far below saturation. */
@@ -28,6 +28,7 @@ final class NormalLoad {
 
   private static final int DEFAULT_RATE = 500;
   private static final int FIRST_SECONDS = 60;
+  private static final int STEP_SECONDS = 5;
   private static final int GENERATOR_WARM_UP_SECONDS = 15;
   private static final int GENERATOR_WARM_UP_RATE_FACTOR = 10;
   private static final int GENERATOR_WARM_UP_IN_FLIGHT = 200;
@@ -42,6 +43,12 @@ final class NormalLoad {
   private boolean restartsMember;
 
   private final FleetBench fleet;
+
+  /** The runs that are waiting for their next turn, by target name. */
+  private final Map<String, Run> pausedRuns = new HashMap<>();
+
+  /** One target's clients and measurements in the current round. */
+  private record Run(RegistryScenario scenario, List<Sampler.Step> steps) {}
 
   NormalLoad(FleetBench fleet) {
     this.fleet = fleet;
@@ -74,29 +81,69 @@ final class NormalLoad {
     }
   }
 
-  /** Starts new members and measures the warm-up, the warm period and optionally a restart. */
-  void measure(Turn turn, int seconds) throws IOException {
-    int stepSeconds = stepSeconds(seconds);
-    int warmUpSteps = fleet.warmUpSeconds / stepSeconds;
-    int steps = warmUpSteps + seconds / stepSeconds;
-    fleet.stepSeconds = stepSeconds;
-    try (RegistryScenario scenario = fleet.start(turn)) {
-      FleetBench.populate(scenario);
-      Sampler sampler = new Sampler(scenario, fleet.progress);
-      scenario.traffic.start(rate(), Integer.MAX_VALUE);
-      Period run = sampler.run(steps, stepSeconds, Sampler.Faults.NONE, fleet.resourceMeter);
-      Map<String, Period> periods = new LinkedHashMap<>();
-      periods.put("Warm", run.slice(warmUpSteps, steps));
-      periods.put("First minute", run.slice(0, firstSeconds() / stepSeconds));
-      int leader = turn.target.leader();
-      if (restartsMember) {
-        restartFollower(scenario, leader, seconds);
-        periods.put("Restart", sampler.next(seconds));
+  /** Returns the number of turns in a round: one for the warm-up, and one for each warm step. */
+  int turnsPerRound() {
+    return 1 + warmSeconds() / stepSeconds();
+  }
+
+  /**
+   * Gives a target its next turn. The first of a round starts and warms up new members. The targets
+   * then alternate in short turns, because a shared host's speed can halve from one minute to the
+   * next, and would otherwise decide the comparison.
+   */
+  void measure(Turn turn) throws IOException {
+    fleet.stepSeconds = stepSeconds();
+    int warmUpSteps = fleet.warmUpSeconds / stepSeconds();
+    Run resumed = pausedRuns.remove(turn.name);
+    Run run = resumed != null ? resumed : new Run(startMembers(turn), new ArrayList<>());
+    try {
+      if (resumed == null) {
+        FleetBench.populate(run.scenario);
       }
-      scenario.stopTraffic(turn.name);
-      scenario.verify(turn.name);
-      report(turn.name, leader, run, periods);
+      Sampler sampler = new Sampler(run.scenario, fleet.progress);
+      run.scenario.traffic.start(rate(), Integer.MAX_VALUE);
+      turn.runAndMeasureInterference(() -> {
+        do {
+          run.steps.addAll(sampler.next(stepSeconds()).steps());
+        } while (run.steps.size() < warmUpSteps);
+        return run.steps.size();
+      });
+      if (run.steps.size() == warmUpSteps + warmSeconds() / stepSeconds()) {
+        finish(turn, run, sampler, warmUpSteps);
+      } else {
+        run.scenario.stopTraffic(turn.name);
+        ConnectedTarget.awaitIdle(List.of(turn.target));
+        pausedRuns.put(turn.name, run);
+      }
+    } finally {
+      if (!pausedRuns.containsKey(turn.name)) {
+        run.scenario.close();
+      }
     }
+  }
+
+  private RegistryScenario startMembers(Turn turn) throws IOException {
+    if (pausedRuns.isEmpty()) {
+      turn.killAllTargets(); // those of the previous round
+    }
+    turn.target.startEmpty();
+    return fleet.prepare(turn);
+  }
+
+  /** Measures the restart, if one was requested, and reports the round. */
+  private void finish(Turn turn, Run run, Sampler sampler, int warmUpSteps) throws IOException {
+    Period all = new Period(run.steps);
+    Map<String, Period> periods = new LinkedHashMap<>();
+    periods.put("Warm", all.slice(warmUpSteps, run.steps.size()));
+    periods.put("First minute", all.slice(0, firstSeconds() / stepSeconds()));
+    int leader = turn.target.leader();
+    if (restartsMember) {
+      restartFollower(run.scenario, leader, warmSeconds());
+      periods.put("Restart", sampler.next(warmSeconds()));
+    }
+    run.scenario.stopTraffic(turn.name);
+    run.scenario.verify(turn.name);
+    report(turn.name, leader, all, periods);
   }
 
   /**
@@ -164,21 +211,24 @@ final class NormalLoad {
     return Math.min(FIRST_SECONDS, fleet.warmUpSeconds);
   }
 
-  /** Returns the longest step that divides every period evenly. */
-  private int stepSeconds(int seconds) {
-    return IntStream.of(15, 10, 5)
-        .filter(step -> fleet.warmUpSeconds % step == 0 && seconds % step == 0)
-        .findFirst()
-        .orElse(1);
+  private int warmSeconds() {
+    return (int) Math.ceil(fleet.seconds);
   }
 
-  String describe(RegistryShape shape, int seconds) {
+  /** Returns the length of a step, which divides every period evenly. */
+  private int stepSeconds() {
+    boolean divides = fleet.warmUpSeconds % STEP_SECONDS == 0 && warmSeconds() % STEP_SECONDS == 0;
+    return divides ? STEP_SECONDS : 1;
+  }
+
+  String describe(RegistryShape shape) {
+    int seconds = warmSeconds();
     return Text.format(
         "%,d clients with one connection each watch %d of %,d services, which have %,d instances"
             + " with %d-byte records. Requests arrive at random, %,d per second: %d%% lease"
             + " renewals, %d%% lists, %d%% gets and %d%% instance replacements. Latency is measured"
             + " from each request's scheduled time. \"First minute\" is the first %d s on new"
-            + " members, and \"warm\" is %d to %d s.%s",
+            + " members, and \"warm\" is %d to %d s, in which the targets take turns of %d s.%s",
         shape.clients(),
         TransientClients.SERVICES_PER_CLIENT,
         shape.services(),
@@ -192,6 +242,7 @@ final class NormalLoad {
         firstSeconds(),
         fleet.warmUpSeconds,
         fleet.warmUpSeconds + seconds,
+        stepSeconds(),
         restartsMember
             ? Text.format(
                 " \"Restart\" is the next %d s, in which a follower restarts and its clients"

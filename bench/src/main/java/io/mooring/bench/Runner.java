@@ -12,7 +12,7 @@ final class Runner {
 
   /** Which turns the targets get. */
   enum Schedule {
-    /** Each target gets one turn per round. */
+    /** Each target gets {@link Workload#turnsPerRound} turns per round. */
     ROUNDS,
     /** Each target gets a single turn, in which the workload may run its own {@link Rounds}. */
     ONE_TURN,
@@ -63,13 +63,18 @@ final class Runner {
       workload.order.add(
           order.stream().filter(it -> !it.hasFailed).map(ConnectedTarget::name).toList());
     }
-    forEach(
-        order,
-        target -> {
-          workload.rounds.announce(series, round, target.name());
-          workload.measure(turn(target, series));
-          workload.warnings.addAll(target.takeCompactionWarnings());
-        });
+    for (int pass = 0; pass < workload.turnsPerRound; pass++) {
+      boolean announces = pass == 0;
+      forEach(
+          order,
+          target -> {
+            if (announces) {
+              workload.rounds.announce(series, round, target.name());
+            }
+            workload.measure(turn(target, series));
+            workload.warnings.addAll(target.takeCompactionWarnings());
+          });
+    }
   }
 
   /**

@@ -90,6 +90,9 @@ abstract class Workload {
 
   Runner.Schedule schedule = Runner.Schedule.ROUNDS;
 
+  /** How many turns each target gets in a round. */
+  int turnsPerRound = 1;
+
   /** The default cluster size. */
   int defaultMembers = 1;
 

@@ -1,8 +1,8 @@
 package io.mooring.raft.core;
 
-import java.util.ArrayList;
 import io.mooring.api.util.ReplicaIds;
 import io.mooring.base.Check;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeMap;
@@ -236,6 +236,7 @@ final class Leader implements Role {
     });
     skippedVoters.clear();
   }
+
   private void sendHeartbeat(long member, Progress to, long round) {
     if (member != raft.memberId()) {
       long commitIndex = Math.min(to.matchIndex(), log.committedIndex());

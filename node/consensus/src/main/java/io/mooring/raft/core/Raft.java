@@ -236,6 +236,7 @@ public final class Raft {
       leader.broadcastReadRound();
     }
   }
+
   /**
    * Starts transferring leadership to another voter. The transfer has succeeded once the soft state
    * names the new leader, and has failed if an election timeout passes first. A transfer to this

@@ -162,6 +162,8 @@ class BenchIT {
   void measuresAFleetUnderNormalLoadWithARestartAndADelay() {
     try (ServerProcess bench =
         bench(
+            List.of(),
+            "memory,lmdb",
             "fleet",
             "--normal-load",
             "--production",
@@ -173,7 +175,8 @@ class BenchIT {
             "--peer-delay=1ms")) {
       assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
       assertThat(bench.output())
-          .containsPattern("Warm: CPU +[1-9]")
+          .contains("fleet 1 of 1, memory", "fleet 1 of 1, lmdb")
+          .containsPattern("Warm: CPU +[1-9][0-9.]*% +[1-9]")
           .containsPattern("First minute: list, p99 +[1-9]")
           .containsPattern("Restart: renew, median +[1-9]")
           .doesNotContain("missed", "no response", "failed");
