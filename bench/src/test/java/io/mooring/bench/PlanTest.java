@@ -579,7 +579,8 @@ class PlanTest {
           command
               .replaceFirst(".*mooring bench ?", "")
               .replaceAll(" ?--(against|output|markdown)[= ]\\S+", "")
-              .replaceAll("--(peer|from)[= ]\\S+", "--$1=pom.xml"); // any file that exists
+              .replaceAll("--(peer|from)[= ]\\S+", "--$1=pom.xml") // any file that exists
+              .strip();
       assertThat(ignored(line)).as(command).isEmpty();
     }
   }
