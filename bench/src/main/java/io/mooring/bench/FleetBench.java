@@ -108,7 +108,10 @@ final class FleetBench extends RegistryPreset {
   @Override
   RegistryShape shape() {
     RegistryShape shape = RegistryShape.fleet(instances);
-    return normalLoad.isEnabled() || loads.isEnabled() ? shape.unrenewed() : shape;
+    if (normalLoad.isEnabled()) {
+      return shape.unrenewed().withTtl(NormalLoad.TTL_SECONDS);
+    }
+    return loads.isEnabled() ? shape.unrenewed() : shape;
   }
 
   @Override
