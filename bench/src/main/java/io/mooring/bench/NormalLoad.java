@@ -28,6 +28,7 @@ final class NormalLoad {
 
   /** A target's leases must outlast the other targets' warm-ups, in which nothing renews them. */
   static final int TTL_SECONDS = 86_400;
+
   private static final int DEFAULT_RATE = 500;
   private static final int FIRST_SECONDS = 60;
   private static final int STEP_SECONDS = 5;
