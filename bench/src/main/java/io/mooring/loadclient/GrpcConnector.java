@@ -176,7 +176,8 @@ public final class GrpcConnector implements AutoCloseable {
 
   /**
    * Gets a token, if the credentials have a user. Connections opened afterward send it with each
-   * call.
+   * call. The old token is neither sent nor kept, because etcd 3.4 would wait forever for the log
+   * index in a token that an earlier cluster issued.
    *
    * @return false if the server has authentication disabled, and so needs no token
    * @throws IOException if the server rejects the credentials
@@ -192,6 +193,7 @@ public final class GrpcConnector implements AutoCloseable {
       return true;
     } catch (IOException e) {
       if (String.valueOf(e.getMessage()).contains("authentication is not enabled")) {
+        token = null;
         return false;
       }
       throw e;
@@ -317,6 +319,9 @@ public final class GrpcConnector implements AutoCloseable {
               if (connection == null) {
                 reply.completeExceptionally(failure);
                 return;
+              }
+              if (path.equals(AUTHENTICATE)) {
+                connection.setToken(null);
               }
               connection.call(
                   path, Unpooled.wrappedBuffer(request.toByteArray()), new LastResponse(reply));
