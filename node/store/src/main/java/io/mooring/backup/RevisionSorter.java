@@ -11,7 +11,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
-import java.util.Collections;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -55,26 +55,11 @@ public final class RevisionSorter implements AutoCloseable {
 
   // The in-memory records, in insertion order.
   private ByteBuffer memory = ByteBuffer.allocate(INITIAL_BUFFER_BYTES);
+  private int[] offsets = new int[1024];
+  private int count;
 
-  private final List<Entry> entries = new ArrayList<>();
-
-  /** Whether {@link #entries} has been sorted, after which no records may be added. */
+  /** Whether {@link #offsets} has been sorted, after which no records may be added. */
   private boolean sorted;
-
-  /**
-   * The location of a record in {@link #memory}. It repeats the revision, because reading that from
-   * the records would miss the CPU cache on most comparisons.
-   */
-  private record Entry(long main, int sub, int offset) implements Comparable<Entry> {
-
-    /** The heap size of an entry and its reference. */
-    static final int HEAP_BYTES = 32;
-
-    @Override
-    public int compareTo(Entry other) {
-      return main != other.main ? Long.compare(main, other.main) : Integer.compare(sub, other.sub);
-    }
-  }
 
   /** The location of a sorted run in the file. */
   private record SpilledRun(long from, long to) {}
@@ -106,15 +91,17 @@ public final class RevisionSorter implements AutoCloseable {
   public void add(long main, int sub, ByteBuffer body) {
     Check.that(!sorted, "cannot add a record after sorting");
     int recordBytes = HEADER_BYTES + body.remaining();
-    long usedBytes = memory.position() + (long) entries.size() * Entry.HEAP_BYTES;
-    if (usedBytes > 0 && usedBytes + recordBytes > memoryBytes) {
+    if (count > 0 && memory.position() + (long) recordBytes > memoryBytes) {
       spill();
     }
     if (memory.remaining() < recordBytes) {
       int newCapacity = Math.max(memory.position() + recordBytes, 2 * memory.capacity());
       memory = ByteBuffer.allocate(newCapacity).put(memory.flip());
     }
-    entries.add(new Entry(main, sub, memory.position()));
+    if (count == offsets.length) {
+      offsets = Arrays.copyOf(offsets, 2 * count);
+    }
+    offsets[count++] = memory.position();
     memory.putLong(main).putInt(sub).putInt(body.remaining());
     memory.put(memory.position(), body, body.position(), body.remaining());
     memory.position(memory.position() + body.remaining());
@@ -124,7 +111,7 @@ public final class RevisionSorter implements AutoCloseable {
   public Cursor cursor() {
     if (!sorted) {
       sorted = true;
-      Collections.sort(entries);
+      sort();
     }
     List<Run> runs = new ArrayList<>();
     runs.add(new MemoryRun());
@@ -153,18 +140,18 @@ public final class RevisionSorter implements AutoCloseable {
 
   /** Spills the in-memory records to the file as a sorted run. */
   private void spill() {
-    Collections.sort(entries);
+    sort();
     try {
       FileChannel to = openFile();
       long from = fileBytes;
       ByteBuffer buffer = ByteBuffer.allocate(MAX_BUFFER_BYTES);
-      for (Entry entry : entries) {
-        int recordBytes = HEADER_BYTES + memory.getInt(entry.offset + LENGTH_OFFSET);
+      for (int i = 0; i < count; i++) {
+        int recordBytes = HEADER_BYTES + memory.getInt(offsets[i] + LENGTH_OFFSET);
         if (buffer.remaining() < recordBytes) {
           write(to, buffer.flip());
           buffer.clear();
         }
-        ByteBuffer record = memory.slice(entry.offset, recordBytes);
+        ByteBuffer record = memory.slice(offsets[i], recordBytes);
         if (recordBytes > buffer.capacity()) {
           write(to, record);
         } else {
@@ -176,7 +163,7 @@ public final class RevisionSorter implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException("a temporary file in " + directory, e);
     }
-    entries.clear();
+    count = 0;
     memory.clear();
   }
 
@@ -206,6 +193,40 @@ public final class RevisionSorter implements AutoCloseable {
     while (bytes.hasRemaining()) {
       fileBytes += to.write(bytes, fileBytes);
     }
+  }
+
+  /**
+   * Sorts the offsets with a bottom-up merge sort, which avoids allocating an object per record.
+   */
+  private void sort() {
+    int[] from = offsets;
+    int[] to = new int[count];
+    for (int width = 1; width < count; width *= 2) {
+      for (int left = 0; left < count; left += 2 * width) {
+        int middle = Math.min(left + width, count);
+        merge(from, to, left, middle, Math.min(middle + width, count));
+      }
+      int[] merged = to;
+      to = from;
+      from = merged;
+    }
+    offsets = from;
+  }
+
+  private void merge(int[] from, int[] to, int left, int middle, int right) {
+    int a = left;
+    int b = middle;
+    for (int at = left; at < right; at++) {
+      boolean takeLeft = b == right || (a < middle && isBefore(from[a], from[b]));
+      to[at] = takeLeft ? from[a++] : from[b++];
+    }
+  }
+
+  private boolean isBefore(int left, int right) {
+    int byMain = Long.compare(memory.getLong(left), memory.getLong(right));
+    return byMain != 0
+        ? byMain < 0
+        : memory.getInt(left + SUB_OFFSET) < memory.getInt(right + SUB_OFFSET);
   }
 
   /** Merges all runs. */
@@ -309,10 +330,10 @@ public final class RevisionSorter implements AutoCloseable {
 
     @Override
     boolean next() {
-      if (position == entries.size()) {
+      if (position == count) {
         return false;
       }
-      recordOffset = entries.get(position++).offset;
+      recordOffset = offsets[position++];
       return true;
     }
 
