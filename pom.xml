@@ -7,7 +7,7 @@
 
   <groupId>io.mooring</groupId>
   <artifactId>mooring-parent</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.5.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Mooring</name>
   <description>A strongly consistent, replicated key-value store for the JVM with etcd's v3 API, built for service registries</description>
@@ -794,10 +794,6 @@
                   <include>io.mooring.client.vertx</include>
                   <include>io.mooring.testkit</include>
                 </includes>
-                <excludes>
-                  <!-- It was a record in 0.3.0, with a deprecated constructor. Remove this at the next release. -->
-                  <exclude>io.mooring.api.storage.ordered.OrderedProfile</exclude>
-                </excludes>
                 <!-- An anonymous class of the release may implement an internal type that is gone. -->
                 <ignoreMissingClassesByRegularExpressions>
                   <ignoreMissingClassesByRegularExpression>io\.mooring\..*</ignoreMissingClassesByRegularExpression>

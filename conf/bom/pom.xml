@@ -7,7 +7,7 @@
   <!-- No parent: whoever imports this would get its versions of Vert.x, Netty and JUnit, too. -->
   <groupId>io.mooring</groupId>
   <artifactId>mooring-bom</artifactId>
-  <version>0.4.0-SNAPSHOT</version>
+  <version>0.5.0-SNAPSHOT</version>
   <packaging>pom</packaging>
   <name>Mooring BOM</name>
   <description>The versions of all published artifacts of Mooring, and of nothing else</description>

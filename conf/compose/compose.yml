@@ -3,7 +3,7 @@
 name: mooring
 
 x-member: &member
-  image: mooring:${MOORING_VERSION:-0.4.0-SNAPSHOT}
+  image: mooring:${MOORING_VERSION:-0.5.0-SNAPSHOT}
   pull_policy: never
   restart: on-failure
   read_only: true

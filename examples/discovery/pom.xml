@@ -22,7 +22,7 @@
   <properties>
     <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
     <maven.compiler.release>25</maven.compiler.release>
-    <mooring.version>0.4.0-SNAPSHOT</mooring.version>
+    <mooring.version>0.5.0-SNAPSHOT</mooring.version>
     <spring-boot.version>4.2.1</spring-boot.version>
     <spring-cloud.version>2026.0.1</spring-cloud.version>
   </properties>

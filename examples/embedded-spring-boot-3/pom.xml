@@ -31,12 +31,12 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-node</artifactId>
-      <version>0.4.0-SNAPSHOT</version>
+      <version>0.5.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-storage-lmdb</artifactId>
-      <version>0.4.0-SNAPSHOT</version>
+      <version>0.5.0-SNAPSHOT</version>
       <scope>runtime</scope>
     </dependency>
     <dependency>

@@ -36,7 +36,7 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-spring-boot-starter</artifactId>
-      <version>0.4.0-SNAPSHOT</version>
+      <version>0.5.0-SNAPSHOT</version>
     </dependency>
     <dependency>
       <groupId>org.springframework.boot</groupId>
@@ -58,7 +58,7 @@
     <dependency>
       <groupId>io.mooring</groupId>
       <artifactId>mooring-testkit</artifactId>
-      <version>0.4.0-SNAPSHOT</version>
+      <version>0.5.0-SNAPSHOT</version>
       <scope>test</scope>
     </dependency>
   </dependencies>

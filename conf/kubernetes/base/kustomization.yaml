@@ -9,4 +9,4 @@ replicas:
   - {name: mooring, count: 3}
 images:
   - name: mooring
-    newTag: 0.4.0-SNAPSHOT
+    newTag: 0.5.0-SNAPSHOT

@@ -5,4 +5,4 @@ resources:
   - replicas.yaml
 images:
   - name: mooring
-    newTag: 0.4.0-SNAPSHOT
+    newTag: 0.5.0-SNAPSHOT

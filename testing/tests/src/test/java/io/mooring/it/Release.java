@@ -47,13 +47,16 @@ public enum Release {
   FOLLOWER_COMMIT("6be12e19"),
 
   /** Version 0.3.0, the first with quotas and read replicas, and the last that runs on Java 17. */
-  READ_REPLICAS("2431b8393");
+  READ_REPLICAS("2431b8393"),
+
+  /** Version 0.4.0, the first with regions, promoted replicas and revision jumps. */
+  REGIONS("feb8af472");
 
   /**
    * The only release that can share a cluster with this build, and the only one in the gate. A test
    * that needs another has the tag "releases".
    */
-  public static final Release NEWEST = READ_REPLICAS;
+  public static final Release NEWEST = REGIONS;
 
   private final String commit;
 
