@@ -33,11 +33,6 @@
     </dependency>
     <dependency>
       <groupId>io.mooring</groupId>
-      <artifactId>mooring-sim</artifactId>
-      <version>${project.version}</version>
-    </dependency>
-    <dependency>
-      <groupId>io.mooring</groupId>
       <artifactId>mooring-bench</artifactId>
       <version>${project.version}</version>
     </dependency>
@@ -145,6 +140,12 @@
       <artifactId>mooring-node</artifactId>
       <version>${project.version}</version>
       <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.mooring</groupId>
+      <artifactId>mooring-simulated</artifactId>
+      <version>${project.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>

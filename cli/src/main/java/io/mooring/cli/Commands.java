@@ -153,13 +153,13 @@ public final class Commands {
                   VersionCommand.class,
                   HelpCommand.class)));
 
-  /** The commands in the overview, plus the hidden ones: the simulator and JVM training. */
+  /** The commands in the overview, plus the hidden ones for JVM training. */
   private static final List<Class<?>> ALL =
       Stream.<Class<?>>concat(
               GROUPS.stream()
                   .flatMap(group -> group.lines().stream())
                   .flatMap(line -> line.commands().stream()),
-              Stream.of(SimCommand.class, TrainingCommand.class, ClientTrainingCommand.class))
+              Stream.of(TrainingCommand.class, ClientTrainingCommand.class))
           .toList();
 
   /**

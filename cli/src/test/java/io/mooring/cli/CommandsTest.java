@@ -58,12 +58,6 @@ class CommandsTest {
           bench --seconds 50ms          | 1 | --seconds: must be a duration from 0.1s to 1h
           bench --from pom.xml          | 1 | pom.xml: not a backup: it is a text file
           bench --from /none            | 1 | --from: /none: no such file
-          sim 5                         | 2 | unexpected argument "5"
-          sim --seeds 0                 | 2 | --seeds must be a positive number
-          sim --seed -1                 | 2 | --seed must be a positive number
-          sim --minutes=                | 2 | --minutes must be a positive number
-          sim --engine x                | 2 | --storage-engine must be memory, lmdb or rocksdb
-          sim --storage-engine x        | 2 | --storage-engine must be memory, lmdb or rocksdb
           bench --nodes many            | 1 | --members: must be an integer
           bench --storage-engine x:y    | 1 | --engines:
           set a b                       | 1 | unknown command "set"; did you mean put?
@@ -146,12 +140,6 @@ class CommandsTest {
         .allMatch(line -> line.length() <= 80, "at most 80 columns")
         .contains("Keys:", "Service registry:");
     Commands.model().getSubcommands().values().forEach(this::assertHelp);
-  }
-
-  @Test
-  void theSimulatorIsHiddenButHasItsOwnHelp() {
-    assertThat(terminal.output("help")).doesNotContainPattern("\\bsim");
-    assertThat(terminal.output("help sim")).startsWith("Usage: mooring sim").contains("--seed");
   }
 
   private void assertHelp(CommandLine command) {

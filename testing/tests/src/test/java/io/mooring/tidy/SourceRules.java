@@ -85,7 +85,8 @@ final class SourceRules {
           Ban.of(
               "System\\.(out|err)\\b",
               "the log",
-              "/(server/Main|testkit/internal/(ChildMain|FailureLogs))\\.java$|" + TESTS),
+              "/(server/Main|SimulatorMain|testkit/internal/(ChildMain|FailureLogs))\\.java$|"
+                  + TESTS),
           Ban.of(
               "(?<!currentThread\\(\\))\\.(interrupt|shutdownNow)\\(\\)",
               "nobody's: an interrupt closes a file channel for everyone; end tasks by a flag",

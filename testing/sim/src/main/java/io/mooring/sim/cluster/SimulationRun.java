@@ -97,7 +97,7 @@ final class SimulationRun {
     SplittableRandom random = new SplittableRandom(seed);
     Settings settings = Settings.random(random, engine).withReplicas(replicaCount(seed));
     String command =
-        "./mooring sim --seed %s --seeds 1 --seconds %s%s"
+        "testing/sim/run --seed %s --seeds 1 --seconds %s%s"
             .formatted(
                 seed,
                 lengthNs / Settings.SECOND,

@@ -6,7 +6,8 @@
  * SimulationRun}.
  *
  * <pre>
- *   Simulation              the command-line entry point, which runs seeds in sequence
+ *   SimulatorMain           the command line, which testing/sim/run starts
+ *   Simulation              runs seeds in sequence
  *   SimulationRun           runs one seed: with faults, then without, then the final checks
  *   World                   a run's members, network, clients and faults; advances time
  *   Settings                a run's limits and the kinds of faults that it injects

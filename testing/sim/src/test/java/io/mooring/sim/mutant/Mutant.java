@@ -805,7 +805,7 @@ enum Mutant {
     this.change = new SourceChange(className, correct, wrong);
   }
 
-  /** The class of the runs in which the bug shows; null for those of {@code mooring sim}. */
+  /** The class of the runs in which the bug shows; null for those of {@code Simulation}. */
   @Nullable Class<?> scenario() {
     if (compareTo(MINORITY_OUTVOTES) >= 0) {
       return CorruptionRun.class;

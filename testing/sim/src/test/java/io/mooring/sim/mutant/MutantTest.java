@@ -46,7 +46,7 @@ class MutantTest {
     String text = simulate(Mutant.LOCAL_READ, 10).text();
     assertThat(text)
         .contains("The last events of the run:", " leads in term ", "-> DONE rev=")
-        .containsPattern("Repeat it: ./mooring sim --seed \\d+ --seeds 1 --seconds 15\\n$");
+        .containsPattern("Repeat it: testing/sim/run --seed \\d+ --seeds 1 --seconds 15\\n$");
   }
 
   /**

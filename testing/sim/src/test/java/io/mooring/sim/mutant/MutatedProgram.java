@@ -22,7 +22,7 @@ final class MutatedProgram implements AutoCloseable {
 
   private static final String SIMULATOR = "io.mooring.sim.cluster.Simulation";
 
-  /** As in {@code mooring sim}, so that the command repeats a seed that has found a bug. */
+  /** As in {@code testing/sim/run}, so that the command repeats a seed that has found a bug. */
   private static final long SECONDS = 15;
 
   private final Loader loader;
