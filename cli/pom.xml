@@ -215,15 +215,6 @@
               <createDependencyReducedPom>false</createDependencyReducedPom>
               <filters>
                 <filter>
-                  <!-- The benchmarks of single engines need JMH, which stays out of the program. -->
-                  <artifact>io.mooring:mooring-bench</artifact>
-                  <excludes>
-                    <exclude>io/mooring/bench/engine/**</exclude>
-                    <exclude>META-INF/BenchmarkList</exclude>
-                    <exclude>META-INF/CompilerHints</exclude>
-                  </excludes>
-                </filter>
-                <filter>
                   <!-- The console and the report of `mooring bench` take these two of the 17 files. -->
                   <artifact>org.webjars.npm:uplot</artifact>
                   <includes>

@@ -249,12 +249,6 @@ final class ConnectedTarget implements AutoCloseable {
     return run(Mix.parse("put", keySpace), 0, seconds, listener);
   }
 
-  /** Puts random keys like {@link ClientPool#run}, without compacting. */
-  Recorder putWithoutCompaction(double perSecond, double seconds, ClientPool.PhaseListener listener)
-      throws IOException {
-    return clientPool.run(Mix.parse("put", keySpace), perSecond, seconds, listener);
-  }
-
   /** Starts watchers that divide the keys among them; see {@link KeyWatchers}. */
   KeyWatchers watch(int count, long revision) throws IOException {
     return new KeyWatchers(connector, recipients(), keySpace, count, revision);

@@ -36,8 +36,7 @@ import picocli.CommandLine.Option;
             + " and watch five services. By default, measures peak throughput for connecting,"
             + " registering, replacing instances, listing services and client startup. With"
             + " --normal-load, measures CPU time and latency at a fixed request rate instead. Each"
-            + " round starts new members. With --loads, compares several loads on the same members."
-            + " Add --production for TLS and authentication.")
+            + " round starts new members. Add --production for TLS and authentication.")
 final class FleetBench extends RegistryPreset {
   private static final int DEFAULT_SECONDS = 5;
   private static final int CONCURRENT_CONNECTS = 32;
@@ -57,17 +56,14 @@ final class FleetBench extends RegistryPreset {
       description = "Duration of each phase [5s], or of the warm period with --normal-load [1m]")
   double seconds;
 
-  @Option(
-      names = "--rate",
-      description =
-          "Requests per second, with --normal-load [500] or --loads [depends on the load]")
+  @Option(names = "--rate", description = "Requests per second, with --normal-load [500]")
   int rate;
 
   @Option(
       names = "--warm-up",
       description =
-          "Time under load before measuring, with --normal-load or --loads. --normal-load reports"
-              + " its first minute separately [3m]")
+          "Time under load before measuring, with --normal-load. Its first minute is"
+              + " reported separately [3m]")
   int warmUpSeconds = 180;
 
   @Option(
@@ -77,7 +73,6 @@ final class FleetBench extends RegistryPreset {
               + " proxies [0]")
   int replicas;
 
-  private final FleetLoads loads = new FleetLoads(this);
   private final NormalLoad normalLoad = new NormalLoad(this);
   private final Job replacements = job("Instances replaced", "including event delivery");
   private final Job lists = job("Lists of a service", "linearizable");
@@ -94,7 +89,7 @@ final class FleetBench extends RegistryPreset {
 
   FleetBench(WorkloadContext context) {
     super(context, Scope.DISPOSABLE_SERVERS, 10_000);
-    uses(normalLoad, loads, members, rounds);
+    uses(normalLoad, members, rounds);
     defaultMembers = 3;
     loadsKeys = true;
   }
@@ -108,10 +103,7 @@ final class FleetBench extends RegistryPreset {
   @Override
   RegistryShape shape() {
     RegistryShape shape = RegistryShape.fleet(instances);
-    if (normalLoad.isEnabled()) {
-      return shape.unrenewed().withTtl(NormalLoad.TTL_SECONDS);
-    }
-    return loads.isEnabled() ? shape.unrenewed() : shape;
+    return normalLoad.isEnabled() ? shape.unrenewed().withTtl(NormalLoad.TTL_SECONDS) : shape;
   }
 
   @Override
@@ -120,19 +112,10 @@ final class FleetBench extends RegistryPreset {
       seconds = normalLoad.isEnabled() ? NormalLoad.DEFAULT_SECONDS : DEFAULT_SECONDS;
     }
     if (normalLoad.isEnabled()) {
-      if (loads.isEnabled()) {
-        throw new IllegalArgumentException(
-            "--loads cannot be used with --normal-load; add normal to --loads instead");
-      }
       normalLoad.validateOptions();
       turnsPerRound = normalLoad.turnsPerRound();
     } else {
-      unusedOptions.add("--restart-member");
-      if (loads.isEnabled()) {
-        schedule = Runner.Schedule.ONE_TURN;
-      } else {
-        unusedOptions.addAll(List.of("--rate", "--warm-up"));
-      }
+      unusedOptions.addAll(List.of("--restart-member", "--rate", "--warm-up"));
     }
   }
 
@@ -151,9 +134,6 @@ final class FleetBench extends RegistryPreset {
    */
   @Override
   void warmUp(Turn turn) throws IOException {
-    if (loads.isEnabled()) {
-      return; // that mode warms up with its own loads, and keeps the members
-    }
     progress.startStep(turn.name + ": warming up the load generator");
     try (RegistryScenario scenario = prepare(turn);
         TransientClients transientClients = transientClients(scenario)) {
@@ -170,9 +150,7 @@ final class FleetBench extends RegistryPreset {
 
   @Override
   void measure(Turn turn) throws IOException {
-    if (loads.isEnabled()) {
-      loads.measure(turn);
-    } else if (normalLoad.isEnabled()) {
+    if (normalLoad.isEnabled()) {
       normalLoad.measure(turn);
     } else {
       saturate(turn);
@@ -204,7 +182,7 @@ final class FleetBench extends RegistryPreset {
     scenario.populate();
   }
 
-  TransientClients transientClients(RegistryScenario scenario) {
+  private TransientClients transientClients(RegistryScenario scenario) {
     return new TransientClients(
         scenario.connector, scenario.cluster.clientEndpoints(), shape(), CONCURRENT_CONNECTS);
   }
@@ -318,9 +296,6 @@ final class FleetBench extends RegistryPreset {
 
   private String describeLoad() {
     RegistryShape shape = shape();
-    if (loads.isEnabled()) {
-      return loads.describe();
-    }
     if (normalLoad.isEnabled()) {
       return normalLoad.describe(shape);
     }

@@ -30,26 +30,7 @@ import picocli.CommandLine.Option;
         "Starts new members, lets them idle, registers all instances, and then runs lease renewals,"
             + " instance restarts and watches far below saturation. Measures CPU time, wakeups,"
             + " memory and latency over time.")
-sealed class QuietBench extends RegistryPreset {
-
-  /** The same workload, but the leader is killed and later all clients reconnect. */
-  @Command(
-      name = "quiet-faults",
-      header = "The quiet workload with a leader failure and a mass reconnect",
-      description =
-          "Runs the quiet workload. The leader is killed and restarted a third of the way through,"
-              + " and all clients reconnect at the same time after two thirds.")
-  static final class WithFaults extends QuietBench {
-    WithFaults(WorkloadContext context) {
-      super(context);
-      supportsProduction = false;
-    }
-
-    @Override
-    void validateOptions() {
-      members.requireCluster(name());
-    }
-  }
+final class QuietBench extends RegistryPreset {
 
   /** The client library that the clients imitate. */
   enum Library {
@@ -96,8 +77,6 @@ sealed class QuietBench extends RegistryPreset {
 
   @Option(names = "--seconds", description = "Duration of the renewals and restarts [180s]")
   private int seconds = 180;
-
-  private final boolean hasFaults = this instanceof WithFaults;
 
   /**
    * Divides the run into sampling steps. A short run has shorter steps and windows.
@@ -149,7 +128,7 @@ sealed class QuietBench extends RegistryPreset {
     return Text.format(
         "New members idle for %s s. Then %,d clients that imitate %s register %,d instances of %,d"
             + " services with a lease TTL of %d s, and start %,d watchers of one service each. For"
-            + " %d s they renew their leases while %,d instances per second restart.%s \"Early\" is"
+            + " %d s they renew their leases while %,d instances per second restart. \"Early\" is"
             + " %d to %d s into that period, and \"late\" is its last %d s.",
         Text.decimal(idleSeconds),
         shape.clients(),
@@ -162,10 +141,6 @@ sealed class QuietBench extends RegistryPreset {
         shape.watchers(),
         windows.seconds(),
         rate,
-        hasFaults
-            ? " The leader is killed and restarted a third of the way through, and all clients"
-                + " reconnect after two thirds."
-            : "",
         (windows.earlyEnd - windows.windowSteps) * windows.stepSeconds,
         windows.earlyEnd * windows.stepSeconds,
         windows.windowSteps * windows.stepSeconds);
@@ -211,27 +186,12 @@ sealed class QuietBench extends RegistryPreset {
   }
 
   private Period runWorkload(RegistryScenario scenario) throws IOException {
-    ConnectedTarget target = scenario.cluster;
     Windows windows = Windows.of(seconds);
     stepSeconds = windows.stepSeconds;
-    Sampler.Faults faults =
-        step -> {
-          if (hasFaults && step == windows.steps / 3) {
-            int leader = target.leader();
-            target.servers().kill(leader);
-            target.servers().startMember(leader);
-          }
-          if (hasFaults && step == 2 * windows.steps / 3) {
-            scenario.clients.reconnect();
-          }
-        };
     Sampler sampler = new Sampler(scenario, progress);
     CompletableFuture<Void> restarts = scenario.clients.reregister(rate, windows.seconds());
-    Period run = sampler.run(windows.steps, stepSeconds, faults, resourceMeter);
+    Period run = sampler.run(windows.steps, stepSeconds, resourceMeter);
     await(restarts);
-    if (hasFaults) {
-      target.awaitRestart();
-    }
     return run;
   }
 

@@ -10,8 +10,8 @@ import java.util.function.ToDoubleFunction;
 import picocli.CommandLine.Option;
 
 /**
- * A workload that runs a {@link RegistryScenario}. Each preset chooses the shape of the fleet, the
- * request rate and the faults, and adds its results to the report's tables.
+ * A workload that runs a {@link RegistryScenario}. Each preset chooses the shape of the fleet and
+ * the request rate, and adds its results to the report's tables.
  */
 abstract class RegistryPreset extends Workload {
 

@@ -20,13 +20,6 @@ import org.HdrHistogram.Histogram;
 /** Divides a running {@link RegistryScenario} into consecutive steps, and measures each of them. */
 final class Sampler {
 
-  /** Injects faults into the cluster or its clients at the start of a step. */
-  interface Faults {
-    Faults NONE = step -> {};
-
-    void inject(int step) throws IOException;
-  }
-
   /** The measurements of one step. Latencies are those of the responses that arrived in it. */
   record Step(
       Reading members,
@@ -121,15 +114,13 @@ final class Sampler {
   }
 
   /** Measures {@code count} steps of equal length, and records the CPU use of other processes. */
-  Period run(int count, int stepSeconds, Faults faults, ResourceMeter resourceMeter)
-      throws IOException {
+  Period run(int count, int stepSeconds, ResourceMeter resourceMeter) throws IOException {
     List<Step> steps = new ArrayList<>();
     resourceMeter.runAndMeasureInterference(
         scenario.cluster,
         List.of(scenario.cluster),
         () -> {
           while (steps.size() < count) {
-            faults.inject(steps.size());
             steps.addAll(next(stepSeconds).steps);
           }
           return count;

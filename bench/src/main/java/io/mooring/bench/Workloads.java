@@ -2,10 +2,24 @@ package io.mooring.bench;
 
 import io.mooring.bench.options.RawOptions;
 import java.util.List;
+import java.util.Set;
 import picocli.CommandLine.Model.OptionSpec;
 
 /** The list of all workloads. */
 final class Workloads {
+
+  /** The workloads of earlier releases, which scripts may still name. */
+  private static final Set<String> REMOVED =
+      Set.of(
+          "purge",
+          "rolling",
+          "overload",
+          "catch-up",
+          "quiet-faults",
+          "history",
+          "registry",
+          "register",
+          "checks");
 
   private Workloads() {}
 
@@ -16,23 +30,14 @@ final class Workloads {
         new SizeBench(context),
         new FillBench(context),
         new RestartBench(context),
-        new PurgeBench(context),
         new ColdBench(context),
         new FailoverBench(context),
-        new RollingBench(context),
-        new OverloadBench(context),
         new WatchBench(context),
-        new CatchUpBench(context),
         new QuietBench(context),
-        new QuietBench.WithFaults(context),
         new SoakBench(context),
-        new HistoryBench(context),
         new SizingBench(context),
-        new RegistryBench(context),
-        new RegisterBench(context),
         new FleetBench(context),
         new CatalogueBench(context),
-        new ChecksBench(context),
         new EurekaBench(context),
         new EurekaFaultsBench(context),
         new ConsulBench(context));
@@ -41,8 +46,15 @@ final class Workloads {
   /**
    * Returns a new workload for a command-line argument. An unknown name is treated as a request
    * mix.
+   *
+   * @throws IllegalArgumentException if there is no such workload or mix
    */
   static Workload create(String word, WorkloadContext context) {
+    if (REMOVED.contains(word)) {
+      throw new IllegalArgumentException(
+          "the %s workload was removed in 0.5.0; `mooring help bench all` lists the current ones"
+              .formatted(word));
+    }
     return all(context).stream()
         .filter(workload -> workload.name().equals(word))
         .findFirst()

@@ -127,13 +127,6 @@ public final class GrpcConnector implements AutoCloseable {
     return pinning;
   }
 
-  /** Returns a connector with the current token and its own event loop. The caller closes it. */
-  public GrpcConnector withOwnLoop() {
-    GrpcConnector separate = new GrpcConnector(newLoops(1), credentials, tls);
-    separate.token = token;
-    return separate;
-  }
-
   private static MultiThreadIoEventLoopGroup newLoops(int threads) {
     return new MultiThreadIoEventLoopGroup(
         threads, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());

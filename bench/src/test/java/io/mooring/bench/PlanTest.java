@@ -195,8 +195,7 @@ class PlanTest {
 
   @Test
   void aSectionNamesItsCompactionAndProduction() {
-    assertThat(
-            sections(parse("put watch cold failover rolling overload --production --compaction 7")))
+    assertThat(sections(parse("put watch cold failover --production --compaction 7")))
         .extracting(Section::description)
         .allSatisfy(text -> assertThat(text).contains("about every 7 s", "With --production"));
     List<Section> plain = sections(parse("put size --compaction off"));
@@ -230,11 +229,10 @@ class PlanTest {
 
   @Test
   void eachLoadHasItsOwnDefaultsAndTakesOptionsFromAnyPlace() {
-    List<Section> usual = sections(parse("watch registry quiet"));
+    List<Section> usual = sections(parse("watch quiet"));
     assertThat(usual.get(0).description()).startsWith("1,000 watchers");
-    assertThat(usual.get(1).description()).contains(" 200 watchers");
-    assertThat(usual.get(2).description()).contains(" 2,000 watchers", "For 180 s");
-    assertThat(sections(parse("--watchers 70 watch --seconds 2m registry quiet --idle 5s")))
+    assertThat(usual.get(1).description()).contains(" 2,000 watchers", "For 180 s");
+    assertThat(sections(parse("--watchers 70 watch --seconds 2m quiet --idle 5s")))
         .allMatch(section -> section.description().contains("70 watchers"))
         .anyMatch(section -> section.description().matches(".*idle for 5 s.*For 120 s.*"));
   }
@@ -249,16 +247,8 @@ class PlanTest {
   }
 
   @Test
-  void eachFleetLoadHasItsOwnRateUnlessOneIsGiven() {
-    assertThat(sections(parse("fleet --loads lists,startups,puts")).get(0).description())
-        .contains("lists, at 4,000 per second", "startups, at 200 per second", "full speed.");
-    assertThat(sections(parse("fleet --loads lists,puts --rate 70")).get(0).description())
-        .contains("lists, at 70 per second", "full speed.");
-  }
-
-  @Test
   void eachReplicaCountIsOneStep() {
-    assertThat(parse("fleet --loads normal --replicas 0,16").steps)
+    assertThat(parse("fleet --normal-load --replicas 0,16").steps)
         .extracting(step -> ((FleetBench) step.workloads().get(0)).replicas)
         .containsExactly(0, 16);
   }
@@ -269,8 +259,6 @@ class PlanTest {
       textBlock =
           """
           --replicas 17                               | --replicas: must be an integer from 0 to 16
-          --loads list                                | --loads: must be normal, lists,
-          --loads lists --normal-load                 | --loads cannot be used with --normal-load
           --normal-load --restart-member --replicas 1 | cannot be used with --replicas
           """)
   void invalidFleetOptionsAreRejected(String options, String message) {
@@ -331,11 +319,11 @@ class PlanTest {
       assertThat(sections(plan).get(0).description()).doesNotContain(" 0 s", ".0 s");
       assertThat(load.report().description()).doesNotContain(".0 s");
     }
-    assertThat(sections(parse("restart overload --seconds 1.5s")))
+    assertThat(sections(parse("restart quiet --seconds 1.5s")))
         .extracting(Section::description)
         .satisfiesExactly(
             restart -> assertThat(restart).contains("after 1.5 s"),
-            overload -> assertThat(overload).contains("for 2 s"));
+            quiet -> assertThat(quiet).contains("For 2 s"));
   }
 
   @ParameterizedTest
@@ -439,7 +427,7 @@ class PlanTest {
   void onlyTheQuietLoadHasAClusterByDefault() {
     assertThat(setup("put quiet").cluster().size()).isEqualTo(3);
     assertThat(setup("quiet --members 1").cluster().size()).isOne();
-    assertThat(setup("registry").cluster().size()).isOne();
+    assertThat(setup("watch").cluster().size()).isOne();
   }
 
   @Test
@@ -473,7 +461,7 @@ class PlanTest {
         "--production --endpoints a | --production cannot be used with --endpoints",
         "--compaction 2s --endpoints a | --compaction cannot be used with --endpoints",
         "restart --production   | restart does not support --production",
-        "checks --members 3     | checks starts its own Mooring members",
+        "sizing --members 3     | sizing starts its own Mooring members",
         "--engines rocksdb:zstd | --engines: settings must have the form NAME=VALUE",
         "--seconds 0.01s        | --seconds: must be a duration from 0.1s to 1h",
         "--quick soak           | --quick supports only request mixes, watch and size",
@@ -481,7 +469,7 @@ class PlanTest {
         "--values text          | --values: must be random or records",
         "range-21 --from pom.xml | at least that many: the backup has 20",
         "--like gone            | --like: http://gone:2379: Connection refused",
-        "quiet-faults --members 1 | quiet-faults requires a cluster",
+        "put purge              | the purge workload was removed in 0.5.0; `mooring help bench all`",
         "quiet --library rust   | --library: must be go or java",
         "--data-dir /none      | --data-dir: /none is not a writable directory",
         "--output /none/a.html | --output: cannot write /none/a.html",
@@ -519,16 +507,13 @@ class PlanTest {
           """
           put --watchers 5 --idle 1           | --watchers, --idle
           put watch --watchers 5              | ''
-          registry --members 3 --to leader    | --to
+          quiet --members 3 --to leader       | --to
           fleet --rate 5 --restart-member     | --rate, --restart-member
-          fleet --loads lists --rate 5        | ''
           put --replicas 2                    | --replicas
           put --peer-delay 0.002s             | --peer-delay
           quiet --keys 100 --warm-up 1        | --keys, --warm-up
-          overload --retry-refused            | ''
-          --retry-refused put                 | --retry-refused
-          rolling --production --warm-up 2    | ''
-          purge --compaction off              | --compaction
+          failover --production --warm-up 2   | ''
+          fill --compaction off               | --compaction
           size --rounds 2                     | --rounds
           consul --watchers 5                 | ''
           consul --watchers 5 --jobs writes   | --watchers

@@ -47,7 +47,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
-import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -239,7 +238,7 @@ class BenchLoadTest {
   }
 
   @Test
-  void everyWatcherOfTheRegistrySeesEveryChangeAndDeadInstancesExpire() {
+  void everyWatcherOfTheRegistrySeesEveryChange() {
     Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
     RegistryClients registry =
         new RegistryClients(connector, List.of(endpoint), RegistryShape.oneService(50, 10));
@@ -248,10 +247,7 @@ class BenchLoadTest {
     registry.deploy(20);
     registry.updateAtRate(100, 1).join();
     RegistryClients.Outcome outcome = registry.outcome(10).join();
-    Histogram lateUs = registry.stopRenewing(5, 30).join();
     registry.finish().join();
-    assertThat(lateUs.getTotalCount()).isEqualTo(5);
-    assertThat(lateUs.getMaxValue()).as("all five were seen to expire").isLessThan(20_000_000);
     assertThat(outcome.missed()).isZero();
     assertThat(outcome.expired()).isZero();
     assertThat(outcome.latencies().getTotalCount()).isEqualTo(120);

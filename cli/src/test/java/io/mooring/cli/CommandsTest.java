@@ -157,9 +157,9 @@ class CommandsTest {
     assertThat(terminal.output("help bench"))
         .isEqualTo(terminal.output("bench --help"))
         .contains("fleet", "--engines", "mooring help bench all")
-        .doesNotContain("quiet-faults", "range-N", "--threads");
+        .doesNotContain("eureka-faults", "range-N", "--threads");
     assertThat(terminal.output("help bench all"))
-        .contains("fleet", "quiet-faults", "range-N", "--engines", "--threads")
+        .contains("fleet", "eureka-faults", "range-N", "--engines", "--threads")
         .doesNotContain("--library", "--keys");
     assertThat(terminal.output("help bench put=1,get=9")).contains("--keys", "--rate");
     assertThat(terminal.output("bench --idle 5s quiet --help"))

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Deletes very many keys in one request, on real threads and engines, and then compacts them.
- * Another client goes on writing. {@code mooring bench purge} measures how long it waits.
+ * Another client goes on writing.
  */
 @Tag("gate")
 class DeleteManyTest {

@@ -174,11 +174,6 @@ public final class ClientPool implements AutoCloseable {
     return sum;
   }
 
-  /** Rebalances the clients across all members. May be called from any thread. */
-  public void rebalance() {
-    workers.forEach(Worker::rebalance);
-  }
-
   /** Waits for a phase to finish, reporting its progress to the listener every 100 ms. */
   static void awaitPhase(
       CompletableFuture<?> phase,

@@ -106,18 +106,6 @@ public final class DnsLoad implements AutoCloseable {
     return receive() && responseHasAllInstances();
   }
 
-  /** Queries a service by name, and returns whether the server responded with no addresses. */
-  boolean hasNoAddresses(String service) throws IOException {
-    char id = nextId;
-    send(service, Type.A);
-    while (receive()) {
-      if (response.getChar(0) == id) {
-        return response.getShort(6) == 0;
-      }
-    }
-    return false;
-  }
-
   /** Queries random services as fast as the server responds. */
   public Outcome run(Type type, double seconds) throws IOException {
     long startNs = System.nanoTime();

@@ -11,7 +11,6 @@ import io.vertx.core.VertxOptions;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpClient;
 import io.vertx.core.http.HttpClientResponse;
-import io.vertx.core.http.HttpServer;
 import io.vertx.core.http.PoolOptions;
 import io.vertx.core.http.RequestOptions;
 import java.io.IOException;
@@ -112,10 +111,6 @@ public final class HttpCalls implements AutoCloseable {
   /** Runs a step for each number below {@code count}, and waits for all of them. */
   public void forAll(int lanes, int count, IntFunction<Future<?>> step) throws IOException {
     run(() -> repeat(lanes, number -> number < count, step));
-  }
-
-  HttpServer newServer() {
-    return vertx.createHttpServer();
   }
 
   @Override

@@ -68,19 +68,13 @@ public final class OpenLoopTraffic {
     }
   }
 
-  /** Starts sending every kind of request, each with its share. */
-  public void start(int perSecond, int maxInFlight) {
-    start(null, perSecond, maxInFlight);
-  }
-
   /**
    * Starts sending, or resumes after {@link #stop}. The first call opens each client's keepalive
    * stream.
    *
-   * @param only the kind of request to send; null for all kinds
    * @param maxInFlight arrivals are skipped while this many requests await a response
    */
-  public void start(@Nullable Request only, int perSecond, int maxInFlight) {
+  public void start(int perSecond, int maxInFlight) {
     loop.execute(() -> {
       int run = ++startCount;
       if (run == 1) {
@@ -94,7 +88,7 @@ public final class OpenLoopTraffic {
                   () -> stopped || run != startCount || registry.isClosed(),
                   dueNs -> {
                     if (inFlight < maxInFlight) {
-                      send(only == null ? nextRequest() : only, dueNs);
+                      send(nextRequest(), dueNs);
                     }
                   });
     });

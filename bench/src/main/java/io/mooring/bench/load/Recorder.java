@@ -75,11 +75,6 @@ public final class Recorder {
     return succeeded;
   }
 
-  /** Returns the number of operations that failed. */
-  public long failedCalls() {
-    return failures.values().stream().mapToLong(count -> count).sum();
-  }
-
   /** Returns the number of fixed-rate requests that were due but never sent. */
   public long unsentCalls() {
     return unsent;

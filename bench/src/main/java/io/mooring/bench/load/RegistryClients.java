@@ -60,12 +60,8 @@ public final class RegistryClients implements AutoCloseable {
   private final BitSet lostInstances = new BitSet();
   private final BitSet reregistering = new BitSet();
 
-  /** Instances that have stopped renewing, but whose keys still exist. */
-  private final BitSet expiring = new BitSet();
-
   private final Histogram delaysToEachWatcher = Recorder.newHistogram();
   private final Histogram delaysToLastWatcher = Recorder.newHistogram();
-  private final Histogram expiries = Recorder.newHistogram();
   private CompletableFuture<Void> delivered = new CompletableFuture<>();
   private volatile boolean watching;
   private long unseenEvents;
@@ -365,30 +361,6 @@ public final class RegistryClients implements AutoCloseable {
         reason);
   }
 
-  /**
-   * Makes instances stop renewing without deregistering, while the others continue.
-   *
-   * @param timeoutSeconds how long to wait beyond the TTL. For an instance that still exists after
-   *     that, the delay so far is recorded
-   * @return microseconds from the end of each TTL until the first watcher sees the delete
-   */
-  public CompletableFuture<Histogram> stopRenewing(int count, int timeoutSeconds) {
-    return onLoop(() -> {
-      unseenEvents = 0; // already counted by outcome(); don't wait for them again
-      for (int i = 0; i < count; i++) {
-        int instance = (int) ((long) i * shape.instances() / count);
-        expiring.set(instance, !lostInstances.get(instance));
-        renewals.stopRenewing(instance);
-      }
-      return awaitDelivery(shape.ttlSeconds() + timeoutSeconds)
-          .thenApply(end -> {
-            expiring.stream().forEach(this::recordExpiry);
-            expiring.clear();
-            return take(expiries);
-          });
-    });
-  }
-
   /** Revokes all leases and closes the connections. */
   public CompletableFuture<Void> finish() {
     loop.execute(renewals::stop);
@@ -498,13 +470,9 @@ public final class RegistryClients implements AutoCloseable {
   }
 
   private void checkDelivered() {
-    if (unseenEvents <= 0 && reregistering.isEmpty() && expiring.isEmpty()) {
+    if (unseenEvents <= 0 && reregistering.isEmpty()) {
       delivered.complete(null);
     }
-  }
-
-  private void recordExpiry(int instance) {
-    Recorder.record(expiries, renewals.deadlineNs(instance), System.nanoTime());
   }
 
   private static Histogram take(Histogram recorded) {
@@ -573,9 +541,6 @@ public final class RegistryClients implements AutoCloseable {
       if (unseenDeletes[instance] > 0) {
         unseenDeletes[instance]--;
         unseenEvents--;
-      } else if (expiring.get(instance)) {
-        expiring.clear(instance);
-        recordExpiry(instance);
       } else {
         lostInstances.set(instance);
       }

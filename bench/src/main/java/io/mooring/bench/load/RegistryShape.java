@@ -66,17 +66,6 @@ public record RegistryShape(
   }
 
   /**
-   * Returns a shape with up to 100 services, one watch connection per service, and one client per
-   * member. The leases outlast a measurement.
-   */
-  public static RegistryShape manyServices(int instances, int watchers, int members) {
-    int services = Math.min(100, Math.min(instances, watchers));
-    String prefix = "bench-service-%s/";
-    return new RegistryShape(
-        instances, services, watchers, members, Style.UNRENEWED, 600, prefix, 0, services, 100);
-  }
-
-  /**
    * Returns a shape in which each client has a few instances and watchers, under the catalog's
    * prefix.
    */

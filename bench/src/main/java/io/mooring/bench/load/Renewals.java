@@ -98,11 +98,6 @@ final class Renewals {
     return leases[instance];
   }
 
-  /** Returns when an instance's lease expires if it is not renewed again. */
-  long deadlineNs(int instance) {
-    return sentNs[instance] + ttlNs;
-  }
-
   /**
    * Assigns an instance's next lease ID. An ID's offset from {@link #firstLease}, modulo the number
    * of instances, identifies its instance.

@@ -50,7 +50,6 @@ public final class RetryStorm {
   private final ArrayDeque<Put> sent = new ArrayDeque<>();
 
   private final double[] rates;
-  private final boolean retriesRejected;
   private final Outcome outcome;
   private final CompletableFuture<Void> done = new CompletableFuture<>();
   private long startNs;
@@ -59,13 +58,12 @@ public final class RetryStorm {
 
   /**
    * Attempt counts, indexed by second. {@code succeeded} counts an attempt in the second in which
-   * it completed; {@code sent} and {@code failed} count it in the second in which it was sent.
+   * it completed; {@code failed} counts it in the second in which it was sent.
    */
   @SuppressWarnings("ArrayRecordComponent") // counters
-  public record Outcome(long[] sent, long[] succeeded, long[] failed) {
+  public record Outcome(long[] succeeded, long[] failed) {
     private Outcome plus(Outcome other) {
-      return new Outcome(
-          sum(sent, other.sent), sum(succeeded, other.succeeded), sum(failed, other.failed));
+      return new Outcome(sum(succeeded, other.succeeded), sum(failed, other.failed));
     }
 
     private static long[] sum(long[] one, long[] other) {
@@ -74,19 +72,12 @@ public final class RetryStorm {
   }
 
   private RetryStorm(
-      GrpcConnector connector,
-      List<Endpoint> members,
-      Mix write,
-      double[] rates,
-      boolean retriesRejected,
-      int seed) {
+      GrpcConnector connector, List<Endpoint> members, Mix write, double[] rates, int seed) {
     this.random = new SplittableRandom(seed);
     this.loop = connector.nextLoop();
     this.put = write.operation(0);
     this.rates = rates;
-    this.retriesRejected = retriesRejected;
-    this.outcome =
-        new Outcome(new long[rates.length], new long[rates.length], new long[rates.length]);
+    this.outcome = new Outcome(new long[rates.length], new long[rates.length]);
     for (int i = 0; i < members.size(); i++) {
       channels.add(new ClientChannel(connector, loop, members, i));
     }
@@ -96,20 +87,14 @@ public final class RetryStorm {
    * Runs for one second at each rate, and blocks until finished.
    *
    * @param write a mix with one operation, which must be a single call
-   * @param retriesRejected whether to also retry a rejected put, one second after it was sent
    */
   public static Outcome run(
-      GrpcConnector connector,
-      List<Endpoint> members,
-      Mix write,
-      double[] rates,
-      boolean retriesRejected,
-      ClientPool.PhaseListener listener)
+      GrpcConnector connector, List<Endpoint> members, Mix write, double[] rates)
       throws IOException {
     double[] shares = Arrays.stream(rates).map(rate -> rate / connector.threads()).toArray();
     List<RetryStorm> storms = new ArrayList<>();
     for (int i = 0; i < connector.threads(); i++) {
-      storms.add(new RetryStorm(connector, members, write, shares, retriesRejected, i));
+      storms.add(new RetryStorm(connector, members, write, shares, i));
       for (ClientChannel channel : storms.get(i).channels) {
         Waits.await(channel.connect(), 60);
       }
@@ -117,7 +102,7 @@ public final class RetryStorm {
     var all =
         CompletableFuture.allOf(
             storms.stream().map(RetryStorm::start).toArray(CompletableFuture[]::new));
-    ClientPool.awaitPhase(all, System.nanoTime(), () -> 0, listener, () -> {});
+    ClientPool.awaitPhase(all, System.nanoTime(), () -> 0, ClientPool.PhaseListener.NONE, () -> {});
     return storms.stream().map(storm -> storm.outcome).reduce(Outcome::plus).orElseThrow();
   }
 
@@ -170,7 +155,6 @@ public final class RetryStorm {
 
     void send(long nowNs) {
       attempts++;
-      outcome.sent[secondOf(nowNs)]++;
       sentNs = nowNs;
       sent.add(this);
       GrpcConnection connection = channels.get(random.nextInt(channels.size())).nextConnection();
@@ -190,7 +174,7 @@ public final class RetryStorm {
       if (call != null) {
         call.cancel();
       }
-      if (attempts < MAX_ATTEMPTS && (call != null || retriesRejected)) {
+      if (attempts < MAX_ATTEMPTS && call != null) {
         send(nowNs);
       }
     }

@@ -3,10 +3,8 @@ package io.mooring.bench.load;
 import io.mooring.loadclient.ConcurrentSteps;
 import io.mooring.loadclient.Endpoint;
 import io.mooring.loadclient.GrpcConnector;
-import io.mooring.loadclient.Pacer;
 import io.mooring.loadclient.Waits;
 import io.netty.channel.EventLoop;
-import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
@@ -61,41 +59,6 @@ public final class TransientClients implements AutoCloseable {
     return run(shouldContinue, this::startUp);
   }
 
-  /**
-   * Like {@link #runStartups(IntPredicate)}, but at a fixed rate. Arrivals are skipped while the
-   * concurrency limit is reached.
-   */
-  public CompletableFuture<Integer> runStartups(int perSecond, double seconds) {
-    List<CompletableFuture<Void>> started = new ArrayList<>();
-    return Pacer.even(perSecond, System.nanoTime(), (long) (seconds * 1e9))
-        .forEach(
-            loop,
-            () -> closed,
-            dueNs -> {
-              if (running.size() < concurrency) {
-                started.add(runOne(started.size(), this::startUp));
-              }
-            })
-        .thenCompose(sent -> Waits.all(started))
-        .thenApply(done -> started.size());
-  }
-
-  /**
-   * Connects clients that each watch {@code services} services until {@link #close}. The future
-   * completes when the servers have accepted all watches.
-   */
-  public CompletableFuture<Void> keepWatching(int clients, int services) {
-    return new ConcurrentSteps(
-            number -> !closed && number < clients,
-            number -> {
-              ClientChannel channel = newChannel(number);
-              return channel
-                  .connect()
-                  .thenCompose(open -> watch(channel, prefixes(number, services)));
-            })
-        .start(concurrency, loop);
-  }
-
   private CompletableFuture<Integer> run(IntPredicate shouldContinue, Job job) {
     ConcurrentSteps lanes =
         new ConcurrentSteps(
@@ -104,10 +67,11 @@ public final class TransientClients implements AutoCloseable {
   }
 
   private CompletableFuture<Void> runOne(int number, Job job) {
-    ClientChannel channel = newChannel(number);
+    ClientChannel channel = new ClientChannel(connector, loop, members, number);
+    running.add(channel);
     return channel
         .connect()
-        .thenCompose(open -> job.run(channel, prefixes(number, SERVICES_PER_CLIENT)))
+        .thenCompose(open -> job.run(channel, prefixes(number)))
         .whenCompleteAsync(
             (done, failure) -> {
               running.remove(channel);
@@ -116,14 +80,8 @@ public final class TransientClients implements AutoCloseable {
             loop);
   }
 
-  private ClientChannel newChannel(int number) {
-    ClientChannel channel = new ClientChannel(connector, loop, members, number);
-    running.add(channel);
-    return channel;
-  }
-
-  private List<String> prefixes(int client, int count) {
-    return IntStream.range(client * count, (client + 1) * count)
+  private List<String> prefixes(int client) {
+    return IntStream.range(client * SERVICES_PER_CLIENT, (client + 1) * SERVICES_PER_CLIENT)
         .mapToObj(service -> shape.prefix(service % shape.services()))
         .toList();
   }

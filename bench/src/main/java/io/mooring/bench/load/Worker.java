@@ -16,7 +16,6 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -100,10 +99,6 @@ final class Worker {
       channels.forEach(ClientChannel::flush);
     });
     return next.done;
-  }
-
-  void rebalance() {
-    loop.execute(() -> IntStream.range(0, channels.size()).forEach(i -> channels.get(i).moveTo(i)));
   }
 
   /** Ends the phase early. */

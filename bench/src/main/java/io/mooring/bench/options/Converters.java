@@ -61,7 +61,7 @@ final class Converters {
     }
     return switch (option.longestName()) {
       case "--keys" -> intType(10, 100_000_000);
-      case "--leases", "--behind" -> intType(1, 100_000_000);
+      case "--leases" -> intType(1, 100_000_000);
       case "--clients", "--watchers", "--versions" -> intType(1, 100_000);
       case "--instances" -> intType(1, 10_000_000);
       case "--rate" -> intType(0, 10_000_000);

@@ -71,7 +71,7 @@ final class ClassRules {
                   + " .api.storage.TableCursor",
               ".api.storage.. .storage.. .machine.. .apply.. .read .admission .watch .snapshot"
                   + " .background.HistorySizes .quota"
-                  + " .backup .verify .catalogue.Reloader .member.. .sim.. .bench.engine"
+                  + " .backup .verify .catalogue.Reloader .member.. .sim.."
                   // The first runs on reader threads, the second before a member starts.
                   + " .catalogue.Dependents .raft.LogPreview"
                   // They read through ReadableKeys, which exists on reader threads only.

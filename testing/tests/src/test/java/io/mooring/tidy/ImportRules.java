@@ -45,7 +45,7 @@ final class ImportRules {
       check
 
       # bench
-      bench   bench.engine
+      bench
       bench.options
       bench.load   bench.report
       bench.target

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a cluster keeps under overload. {@code mooring bench overload} measures its speed. */
+/** What a cluster keeps under overload. */
 class OverloadIT {
 
   private static final int STREAMS = 10_000;
@@ -141,8 +141,7 @@ class OverloadIT {
             CompletableFuture.supplyAsync(
                 () -> Mark.now(client, beganNs),
                 CompletableFuture.delayedExecutor(ONSET_SECONDS, TimeUnit.SECONDS));
-        RetryStorm.Outcome storm =
-            RetryStorm.run(connector, members, write, rates, false, ClientPool.PhaseListener.NONE);
+        RetryStorm.Outcome storm = RetryStorm.run(connector, members, write, rates);
 
         assertThat(Arrays.stream(storm.failed()).sum()).as("it was an overload").isPositive();
         Stores.awaitWrites(client);

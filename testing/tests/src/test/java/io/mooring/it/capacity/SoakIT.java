@@ -44,15 +44,6 @@ class SoakIT {
   @Test
   @Tag("alone")
   @Tag("soak")
-  void theRateBySpaceIsComparedWithThatByAge() {
-    assertThat(bench("history", "--rounds=1", "--seconds=2"))
-        .containsPattern("Instances replaced +[1-9].* [1-9]")
-        .containsPattern("Relative throughput +[1-9]");
-  }
-
-  @Test
-  @Tag("alone")
-  @Tag("soak")
   void theSizesOfAMemberAreMeasured() {
     assertThat(bench("sizing", "--seconds=2"))
         .containsPattern("Catalog heap +[1-9]")

@@ -186,24 +186,19 @@ class BenchIT {
   }
 
   @Test
-  void comparesTheLoadsOfAFleetOnAReadReplica() {
+  void measuresAFleetOnAReadReplica() {
     try (ServerProcess bench =
         bench(
             "fleet",
-            "--loads=startups,watchers,neighbor,quotas",
+            "--normal-load",
             "--replicas=1",
             "--production",
             "--instances=40",
             "--warm-up=1",
-            "--seconds=0.5",
-            "--rounds=1")) {
+            "--seconds=1")) {
       assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
       assertThat(bench.output())
-          .containsPattern("Startups: completed +[1-9]")
-          .containsPattern("Startups: replicas' CPU +[1-9]")
-          .containsPattern("Watchers: p99 +[1-9]")
-          .containsPattern("Neighbor: rejected puts +[0-9]")
-          .containsPattern("Quotas: completed +[1-9]")
+          .containsPattern("Warm: renew, median +[1-9]")
           .doesNotContain("missed", "no response", "failed");
     }
     assertThat(processesWithItsData()).isEmpty();
@@ -311,26 +306,20 @@ class BenchIT {
         bench(
             "cold",
             "failover",
-            "catch-up",
-            "purge",
             "get",
             "--members=3",
             "--keys=100",
             "--clients=4",
-            "--behind=100",
             "--rounds=1",
             "--seconds=1",
             "--warm-up=1")) {
-      for (String step :
-          List.of("cold start 1 of 1", "failover 1 of 1", "catch-up 1 of 1", "purge 1 of 1")) {
+      for (String step : List.of("cold start 1 of 1", "failover 1 of 1")) {
         bench.awaitOutput(step);
       }
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
           .containsPattern("First ten seconds +[1-9]")
           .containsPattern("Write downtime +[1-9]")
-          .containsPattern("Compaction duration +[1-9]")
-          .containsPattern("Catch-up events +[1-9]")
           .doesNotContain("incorrect response");
     }
     assertThat(processesWithItsData()).isEmpty();
@@ -351,29 +340,10 @@ class BenchIT {
   }
 
   @Test
-  void registersInstancesBesideWatchersOnNewMembers() {
+  void quietClientsLoseNothingAndOtherLoadsFollow() throws IOException {
     try (ServerProcess bench =
         bench(
-            "register",
-            "--instances=250",
-            "--watchers=130",
-            "--keys=100",
-            "--rounds=1",
-            "--seconds=1")) {
-      bench.awaitOutput("register 1 of 1, memory");
-      assertThat(bench.awaitEnd()).as(bench.output()).isZero();
-      assertThat(bench.output())
-          .containsPattern("Registration time +[1-9]")
-          .containsPattern("Watch delay to last watcher +[0-9]")
-          .doesNotContain("failed");
-    }
-  }
-
-  @Test
-  void quietClientsLoseNothingThroughFaultsAndOtherLoadsFollow() throws IOException {
-    try (ServerProcess bench =
-        bench(
-            "quiet-faults",
+            "quiet",
             "size",
             "--instances=100",
             "--clients=10",
@@ -382,7 +352,7 @@ class BenchIT {
             "--keys=100",
             "--idle=1",
             "--seconds=4")) {
-      bench.awaitOutput("quiet-faults 1 of 1, memory");
+      bench.awaitOutput("quiet 1 of 1, memory");
       bench.awaitOutput("Report: ");
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
@@ -499,24 +469,24 @@ class BenchIT {
   }
 
   @Test
-  void restartsOneMemberAfterTheOtherWithTheSettingsOfProduction() {
+  void killsTheLeaderWithTheSettingsOfProduction() {
     try (ServerProcess bench =
         bench(
             "put",
-            "rolling",
+            "failover",
             "--production",
             "--keys=100",
             "--clients=4",
             "--rounds=1",
             "--seconds=1",
             "--warm-up=2")) {
-      for (String step : List.of("round 1 of 1", "rolling 1 of 1", "Report: ")) {
+      for (String step : List.of("round 1 of 1", "failover 1 of 1", "Report: ")) {
         bench.awaitOutput(step);
       }
       assertThat(bench.awaitEnd()).as(bench.output()).isZero();
       assertThat(bench.output())
           .containsPattern("Throughput +[1-9]")
-          .containsPattern("Rolling restart duration +[1-9]")
+          .containsPattern("Write downtime +[1-9]")
           .doesNotContain("failed");
     }
     assertThat(pages.resolve("a.json"))
