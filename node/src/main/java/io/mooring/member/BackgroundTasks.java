@@ -24,9 +24,11 @@ import io.mooring.outage.GuardedPrefix;
 import io.mooring.quota.KeyLayout;
 import io.mooring.raft.RaftDriver;
 import io.mooring.raft.RaftStatus;
-import io.mooring.read.LeaseKeysReader;
+import io.mooring.read.LeaseKeysReader.KeyClassifier;
 import io.mooring.store.StoreTasks;
+import io.vertx.core.Future;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -51,6 +53,8 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
       new KeyLayout(
           List.of("/mooring/consul/"),
           List.of(NamespaceKeys.DEFAULT.serving(), NamespaceKeys.DEFAULT.standby()));
+
+  private static final long RELEASE_TIMEOUT_MS = 500;
 
   private final MemberCore core;
   private final OpenedMember opened;
@@ -80,7 +84,9 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
         core.opened.fatal,
         loop -> {
           BackgroundTasks tasks = new BackgroundTasks(core, loop, samples, failedCalls);
-          tasks.enableExpiryGuard(catalogue, dialects);
+          KeyClassifier keys = new CatalogueKeys(catalogue, new Dependents(dialects));
+          tasks.enableExpiryGuard(keys);
+          tasks.storeTasks.enableDelegation(keys, core.network().leaderClient());
           return tasks;
         });
   }
@@ -126,6 +132,15 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     lagWarning.stop();
   }
 
+  /** Returns the delegated leases to the leader, if it responds promptly. Thread-safe. */
+  Future<?> releaseLeases() {
+    return storeTasks
+        .delegate()
+        .releaseAll(loop)
+        .timeout(RELEASE_TIMEOUT_MS, TimeUnit.MILLISECONDS)
+        .otherwiseEmpty();
+  }
+
   private void checkMemory(long nowNs) {
     RaftStatus raft = core.raft().status();
     boolean isCaughtUp =
@@ -142,28 +157,33 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
    * that API needs a grace period after outages, but this doesn't defer the expiry of leases
    * outside that API.
    */
-  private void enableExpiryGuard(Catalogue catalogue, List<Dependents.Format> dialects) {
+  private void enableExpiryGuard(KeyClassifier keys) {
     NodeConfig config = opened.config;
     List<GuardedPrefix> prefixes = config.limits().guardedPrefixes();
     int percent = config.limits().leaseExpiryGuard();
     if (percent == 0 && prefixes.isEmpty() && config.dialects().isEmpty()) {
       return;
     }
-    Dependents dependents = new Dependents(dialects);
-    storeTasks.enableGuard(
-        percent,
-        ExpiryGuardSettings.MIN_LEASES,
-        prefixes,
-        new LeaseKeysReader.KeyClassifier() {
-          @Override
-          public DeferralPolicy.Kind classify(Snapshot store, ByteString key) {
-            return dependents.kindOfKey(catalogue.view(), store, key);
-          }
+    storeTasks.enableGuard(percent, ExpiryGuardSettings.MIN_LEASES, prefixes, keys);
+  }
 
-          @Override
-          public @Nullable String regionOf(ByteString key) {
-            return catalogue.regionOfKey(key.toByteArray());
-          }
-        });
+  /** Classifies the keys of leases by looking them up in the catalog. */
+  private record CatalogueKeys(Catalogue catalogue, Dependents dependents)
+      implements KeyClassifier {
+
+    @Override
+    public DeferralPolicy.Kind classify(Snapshot store, ByteString key) {
+      return dependents.kindOfKey(catalogue.view(), store, key);
+    }
+
+    @Override
+    public @Nullable String regionOf(ByteString key) {
+      return catalogue.regionOfKey(key.toByteArray());
+    }
+
+    @Override
+    public boolean isInstance(ByteString key) {
+      return catalogue.view().loaded() && regionOf(key) != null;
+    }
   }
 }

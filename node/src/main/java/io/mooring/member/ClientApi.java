@@ -34,6 +34,7 @@ import io.mooring.diagnostics.SlowRequestLog;
 import io.mooring.dialect.DialectServer;
 import io.mooring.eventloop.LoopDelay;
 import io.mooring.eventloop.VertxLoop;
+import io.mooring.lease.LeaseDelegate;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.membership.JoinService;
 import io.mooring.metrics.ConnectionMetrics;
@@ -106,6 +107,7 @@ final class ClientApi {
   private final NodeConfig.Timing timing;
   private final RaftDriver consensus;
   private final LeaseExpiry leases;
+  private final LeaseDelegate delegate;
   private final HistoryStats history;
   private final ReaderThreads readers;
   private final ServiceFactory services;
@@ -158,6 +160,7 @@ final class ClientApi {
     this.timing = opened.config.timing();
     this.consensus = core.raft();
     this.leases = background.storeTasks.leases();
+    this.delegate = background.storeTasks.delegate();
     this.readers = opened.readers;
     this.largeRequests =
         new LargeRequestQueue(
@@ -433,7 +436,7 @@ final class ClientApi {
             LeaseService.minTtlSeconds(timing.heartbeatMs(), timing.electionTimeoutMs()),
             new SecureRandom()::nextLong),
         new ServiceFactory.Cluster(
-            consensus, core.store().admission(), core.network().leaderClient(), leases),
+            consensus, core.store().admission(), core.network().leaderClient(), leases, delegate),
         new ServiceFactory.Store(apply::view, apply::addEventSink, opened.storage.pins(), readers),
         memory,
         logins.tokens(),

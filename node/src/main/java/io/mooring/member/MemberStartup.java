@@ -177,6 +177,7 @@ final class MemberStartup {
         BackgroundTasks.verticle(core, catalogue, grpcStats::failedCalls);
     deploy(leaseVerticle, "the lease clock");
     BackgroundTasks background = leaseVerticle.tasks();
+    closeOnShutdown("releasing the delegated leases", background::releaseLeases);
 
     Logins logins = startLogins(tokenKeys);
     components.add("stopping the authentication threads", logins::close);

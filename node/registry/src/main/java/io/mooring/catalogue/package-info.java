@@ -25,7 +25,7 @@
  *   <li>A write is never skipped based on a member's local view: {@code
  *       InstanceRegistrar.renewAndCatchUp}, {@code currentView} and {@code edit}, which confirm a
  *       local read before they skip a write. All other writes are conditional or start with a
- *       linearizable read.
+ *       linearizable read. The exception is a delegated heartbeat: {@code InstanceRegistrar.renew}.
  *   <li>Removal leaves no lease behind, and registration restarts the timers: {@code
  *       InstanceRegistrar.edit}
  *   <li>Passwords and certificates are checked again when users change: {@code

@@ -23,9 +23,9 @@ import java.util.function.ToLongFunction;
 
 /**
  * The instance operations of one compatibility API, subject to {@link InstanceOwnership}. Every
- * call checks the requester's permission. A write or heartbeat completes only once this member's
- * catalog reflects it and everything acknowledged before it, so the next read on this member sees
- * them. Confined to a client event loop.
+ * call checks the requester's permission. A write completes only once this member's catalog
+ * reflects it and everything acknowledged before it, so the next read on this member sees them.
+ * Confined to a client event loop.
  */
 public final class InstanceAccess {
 

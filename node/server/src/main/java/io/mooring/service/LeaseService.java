@@ -36,7 +36,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * etcd's Lease service. Grants and revocations are replicated like any other write. Renewals and
  * TTL queries go to the leader ({@link RenewalForwarder}), because only the leader tracks lease
- * deadlines.
+ * deadlines. The exception is a registration that the leader has delegated to this process.
  *
  * <p>Each client event loop has its own instance, confined to that loop.
  */
@@ -210,6 +210,11 @@ public final class LeaseService {
     return new KeepAliveStream(context, replies);
   }
 
+  private Future<Long> renew(long leaseId) {
+    long ttlSeconds = forwarder.tryRenewLocally(leaseId);
+    return ttlSeconds > 0 ? Future.succeededFuture(ttlSeconds) : forwarder.renew(leaseId);
+  }
+
   /** One keep-alive stream. Responses are sent in request order. */
   private final class KeepAliveStream implements RequestHandler<LeaseKeepAliveRequest> {
 
@@ -232,7 +237,7 @@ public final class LeaseService {
       waiting.add(renewal);
       access
           .authorizeRenewal(context, request.getID())
-          .compose(view -> forwarder.renew(request.getID()))
+          .compose(view -> renew(request.getID()))
           .onSuccess(ttlSeconds -> {
             renewal.ttlSeconds = ttlSeconds;
             renewal.completed = true;

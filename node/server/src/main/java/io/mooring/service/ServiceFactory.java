@@ -14,6 +14,7 @@ import io.mooring.base.MemoryAccount;
 import io.mooring.diagnostics.HealthProbes;
 import io.mooring.diagnostics.ServiceStats;
 import io.mooring.eventloop.Loop;
+import io.mooring.lease.LeaseDelegate;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.machine.View;
 import io.mooring.raft.Consensus;
@@ -69,9 +70,14 @@ public final class ServiceFactory {
    * @param admission used for client writes
    * @param leader reaches the leader if it is another member
    * @param leases tracks lease deadlines while this member is the leader
+   * @param delegate renews registrations without asking the leader
    */
   public record Cluster(
-      Consensus consensus, Admission.Shared admission, LeaderClient leader, LeaseExpiry leases) {}
+      Consensus consensus,
+      Admission.Shared admission,
+      LeaderClient leader,
+      LeaseExpiry leases,
+      LeaseDelegate delegate) {}
 
   /**
    * This member's local state.
@@ -241,7 +247,7 @@ public final class ServiceFactory {
 
   /** Creates an event loop's access to the leader's lease deadlines. */
   public RenewalForwarder renewalForwarder(Loop loop) {
-    return new RenewalForwarder(loop, leaderRouter, cluster.leases());
+    return new RenewalForwarder(loop, leaderRouter, cluster.leases(), cluster.delegate());
   }
 
   /** Returns the minimum TTL with which a lease is granted. */

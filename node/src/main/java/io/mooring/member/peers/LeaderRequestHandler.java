@@ -165,6 +165,13 @@ public final class LeaderRequestHandler {
     if (leader == null) {
       return Future.succeededFuture(rejection(EtcdError.NOT_LEADER));
     }
+    if (leases.hasReport()) {
+      return leader
+          .renewals
+          .report(caller, memberId, leases.getReport())
+          .map(LeaderRequestHandler::reportResponse)
+          .recover(LeaderRequestHandler::reject);
+    }
     long[] ids = new long[leases.getIdsCount()];
     Arrays.setAll(ids, leases::getIds);
     return leader
@@ -215,6 +222,12 @@ public final class LeaderRequestHandler {
       renewed.addTtlSeconds(ttl);
     }
     return ForwardedResponse.newBuilder().setRenewed(renewed).build();
+  }
+
+  private static ForwardedResponse reportResponse(long session) {
+    return ForwardedResponse.newBuilder()
+        .setRenewed(ForwardedResponse.Renewed.newBuilder().setSession(session))
+        .build();
   }
 
   private static ForwardedResponse remainingTtlResponse(long remainingNs) {

@@ -8,6 +8,7 @@ import io.mooring.api.error.TransportError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
+import io.mooring.api.internalpb.DelegateReport;
 import io.mooring.api.internalpb.ForwardedRequest;
 import io.mooring.api.internalpb.ForwardedResponse;
 import io.mooring.api.internalpb.JoinResponse;
@@ -55,6 +56,14 @@ final class RemoteLeaderClient implements LeaderClient {
           Arrays.setAll(ttls, renewed::getTtlSeconds);
           return Future.succeededFuture(ttls);
         });
+  }
+
+  @Override
+  public Future<Long> report(Loop loop, long leaderId, DelegateReport report, long timeoutNs) {
+    ForwardedRequest.RenewLeases message =
+        ForwardedRequest.RenewLeases.newBuilder().setReport(report).build();
+    return unwrap(
+        forward(loop, leaderId, message, timeoutNs), answer -> answer.getRenewed().getSession());
   }
 
   /**

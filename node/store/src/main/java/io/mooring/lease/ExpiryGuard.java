@@ -83,7 +83,7 @@ final class ExpiryGuard {
   /** Null while the guard is disabled, in which case no lease becomes regular. */
   private @Nullable ExpiryGuardSettings settings;
 
-  private @Nullable LeaseKeyLookups<RunningOutLease> lookups;
+  private @Nullable LeaseKeyLookups<RunningOutLease, Summary> lookups;
 
   /** When each lease was last renewed, granted or inherited, indexed by slot. */
   private final LongArrayList lastSeenNs = new LongArrayList();
@@ -131,6 +131,9 @@ final class ExpiryGuard {
     /** Whether its expiry has been deferred for an outage's grace period, or for its region. */
     boolean inGracePeriod;
 
+    /** Whether its deadline passed while a delegate might have had a renewal to report. */
+    boolean isUnreported;
+
     long baseline;
     List<GroupContribution> contributions = List.of();
 
@@ -161,9 +164,16 @@ final class ExpiryGuard {
   void enable(ExpiryGuardSettings newSettings) {
     settings = newSettings;
     lookups =
-        new LeaseKeyLookups<>(newSettings.keys(), lease -> queue.id(lease.slot), this::onKeysRead);
+        new LeaseKeyLookups<>(
+            ids -> newSettings.keys().lookUp(ids).onFailure(ExpiryGuard::logFailedLookup),
+            lease -> queue.id(lease.slot),
+            this::onKeysRead);
     nextWarningNs = clock.nowNs();
     reset();
+  }
+
+  private static void logFailedLookup(Throwable cause) {
+    LOG.warn("failed to read the keys of expiring leases: {}", cause.toString());
   }
 
   /** Forgets all leases, because this member is no longer the leader. */
@@ -197,7 +207,7 @@ final class ExpiryGuard {
     return Check.present(settings, "the expiry guard is off").outages();
   }
 
-  private LeaseKeyLookups<RunningOutLease> lookups() {
+  private LeaseKeyLookups<RunningOutLease, Summary> lookups() {
     return Check.present(lookups, "the expiry guard is off");
   }
 
@@ -231,6 +241,30 @@ final class ExpiryGuard {
         && nowNs - streakStartNs.getLong(slot) >= ttlNs(slot) / 2) {
       queue.setFlag(slot, Lessor.REGULAR, true);
       overallRatio.addHealthy(1);
+    }
+  }
+
+  /**
+   * Like {@link #onRenewal}, for one that a delegate served earlier. A delayed report must not make
+   * the lease seem irregular, or it would lose its deferral just as a partition heals.
+   */
+  void onReportedRenewal(int slot, long renewedNs, long nowNs) {
+    if (queue.hasFlag(slot, Lessor.RUNNING_OUT)) {
+      if (nowNs - renewedNs >= ttlNs(slot) / 4 * 3) {
+        onTtlStarted(slot, renewedNs);
+        return; // it is still running out
+      }
+      if (runningOutAtNs(slot) - renewedNs > 0) {
+        resetState(slot, true);
+      }
+    }
+    onRenewal(slot, renewedNs);
+  }
+
+  /** Records that a lease is past its deadline, but a delegate may have renewed it. */
+  void onUnreported(int slot) {
+    if (queue.hasFlag(slot, Lessor.RUNNING_OUT)) {
+      runningOut(slot).isUnreported = true;
     }
   }
 
@@ -458,7 +492,13 @@ final class ExpiryGuard {
 
   private long policyDeferralNs(RunningOutLease lease, Kind kind, boolean groupIsLost, long nowNs) {
     Overdue overdue = overdue(lease, kind, groupIsLost, nowNs);
-    return DeferralPolicy.deferralNs(overdue, outages().recent(), nowNs);
+    long deferralNs = DeferralPolicy.deferralNs(overdue, outages().recent(), nowNs);
+    if (deferralNs == 0 && lease.isUnreported) {
+      // The delegate's outage may have been noticed more than a TTL after the last known heartbeat.
+      Overdue renewed = overdue.seenLaterBy(ttlNs(lease.slot));
+      return DeferralPolicy.deferralNs(renewed, outages().recent(), nowNs);
+    }
+    return deferralNs;
   }
 
   private Overdue overdue(RunningOutLease lease, Kind kind, boolean groupIsLost, long nowNs) {

@@ -1,31 +1,29 @@
 package io.mooring.lease;
 
-import io.mooring.lease.LeaseKeys.Summary;
+import io.vertx.core.Future;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.ToLongFunction;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Looks up the keys of leases one batch at a time, so that the expiry guard occupies at most one
- * reader thread. Confined to the event loop of {@link ExpiryGuard}.
+ * Looks up the keys of leases one batch at a time, so that its owner occupies at most one reader
+ * thread. Confined to the owner's event loop.
  *
  * @param <L> the lease type; compared by identity
+ * @param <R> the result for one lease
  */
-final class LeaseKeyLookups<L> {
-
-  private static final Logger LOG = LoggerFactory.getLogger(LeaseKeyLookups.class);
+final class LeaseKeyLookups<L, R> {
 
   private static final int MAX_BATCH_LEASES = 1_000;
 
-  private final LeaseKeys keys;
+  private final Function<long[], Future<List<R>>> lookUp;
   private final ToLongFunction<L> idOf;
-  private final BiConsumer<L, Summary> onResult;
+  private final BiConsumer<L, R> onResult;
 
   /** Leases stay in these queues until their lookup has succeeded. */
   private final Set<L> urgent = new LinkedHashSet<>();
@@ -37,8 +35,9 @@ final class LeaseKeyLookups<L> {
    * Creates empty queues. {@code onResult} receives the result for each lease that is still queued
    * when its lookup completes.
    */
-  LeaseKeyLookups(LeaseKeys keys, ToLongFunction<L> idOf, BiConsumer<L, Summary> onResult) {
-    this.keys = keys;
+  LeaseKeyLookups(
+      Function<long[], Future<List<R>>> lookUp, ToLongFunction<L> idOf, BiConsumer<L, R> onResult) {
+    this.lookUp = lookUp;
     this.idOf = idOf;
     this.onResult = onResult;
   }
@@ -78,21 +77,20 @@ final class LeaseKeyLookups<L> {
       batch.add(iterator.next());
     }
     inFlight = true;
-    keys.lookUp(batch.stream().mapToLong(idOf).toArray())
+    lookUp
+        .apply(batch.stream().mapToLong(idOf).toArray())
         .onComplete(done -> {
           inFlight = false;
           if (done.succeeded()) {
             deliver(queue, batch, done.result());
-          } else {
-            LOG.warn("failed to read the keys of expiring leases: {}", done.cause().toString());
           }
         });
   }
 
-  private void deliver(Set<L> queue, List<L> batch, List<Summary> summaries) {
+  private void deliver(Set<L> queue, List<L> batch, List<R> results) {
     for (int i = 0; i < batch.size(); i++) {
       if (queue.remove(batch.get(i))) {
-        onResult.accept(batch.get(i), summaries.get(i));
+        onResult.accept(batch.get(i), results.get(i));
       }
     }
     if (!urgent.isEmpty()) {

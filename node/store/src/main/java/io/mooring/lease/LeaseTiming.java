@@ -7,8 +7,7 @@ import java.util.concurrent.TimeUnit;
  * Intervals and limits for {@link LeaseExpiry}.
  *
  * @param tickNs the interval between checks for due leases
- * @param electionTimeoutNs added to every lease's deadline when this member becomes the leader,
- *     because leases cannot be renewed during an election
+ * @param electionTimeoutNs how long it may take for an election to begin
  * @param requestTimeoutNs how long a request waits for a leader, or for a revocation in progress
  * @param maxLeasesPerExpiry the maximum number of leases that one proposal revokes. Batches shrink
  *     when they are slow to apply
@@ -36,6 +35,12 @@ public record LeaseTiming(
     int maxWaiting) {
 
   /**
+   * Exceeds every {@link #delegationWindowNs}. Leaders rely on this constant, because members can
+   * have different election timeouts.
+   */
+  static final long MAX_DELEGATION_WINDOW_NS = TimeUnit.SECONDS.toNanos(1);
+
+  /**
    * Returns the settings that a server uses. As in etcd, the request timeout is 5 s plus two
    * election timeouts.
    */
@@ -51,5 +56,21 @@ public record LeaseTiming(
         120,
         2000,
         16_384);
+  }
+
+  /**
+   * Returns how long a {@link LeaseDelegate} may renew leases after it last contacted the leader.
+   * The remaining tenth allows for clock drift.
+   */
+  long delegationWindowNs() {
+    return Math.min(electionTimeoutNs, MAX_DELEGATION_WINDOW_NS) / 10 * 9;
+  }
+
+  /**
+   * Returns what a new leader adds to every deadline. Leases cannot be renewed during an election,
+   * and the previous leader's delegates may renew them for one more window (L4).
+   */
+  long promotionExtensionNs() {
+    return Math.max(electionTimeoutNs, MAX_DELEGATION_WINDOW_NS);
   }
 }

@@ -2,6 +2,7 @@ package io.mooring.lease;
 
 import io.mooring.api.etcdserverpb.LeaseCheckpoint;
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.DelegateReport;
 import io.mooring.api.internalpb.ExpireLeases;
 import io.mooring.api.storage.tree.TreeCursor;
 import io.mooring.base.Check;
@@ -47,7 +48,7 @@ final class Lessor {
   // Flags of a lease in the queue.
 
   /** A revocation has been proposed, so the lease can no longer be renewed. */
-  private static final int REVOKING = 1;
+  static final int REVOKING = 1;
 
   /** A checkpoint has been proposed, and may have been committed. */
   static final int CHECKPOINTED = 2;
@@ -77,6 +78,7 @@ final class Lessor {
   private final BatchSize batchSize;
   private final DeadlineQueue queue = new DeadlineQueue();
   private final ExpiryGuard guard;
+  private final Delegations delegations;
 
   /** The number of renewals waiting for {@link #clearCheckpoints}, by lease ID. */
   private final Long2IntOpenHashMap pinned = new Long2IntOpenHashMap();
@@ -129,6 +131,7 @@ final class Lessor {
     this.checkpointer = new Checkpointer(loop, proposals, timing, queue);
     this.batchSize = new BatchSize(expiryApplyNs, timing.maxLeasesPerExpiry());
     this.guard = new ExpiryGuard(clock, queue, meter);
+    this.delegations = new Delegations(clock, timing, queue, guard, meter);
   }
 
   /** See {@link LeaseExpiry#enableGuard}. */
@@ -161,10 +164,9 @@ final class Lessor {
 
   /**
    * Starts a term as the leader. Each lease gets its checkpointed TTL, or its full TTL if it has no
-   * checkpoint. One election timeout is added, because the lease could not be renewed during the
-   * election (L4).
+   * checkpoint, plus the {@link LeaseTiming#promotionExtensionNs}.
    *
-   * @param startupNs added instead of the election timeout if it is longer
+   * @param startupNs added instead of that extension if it is longer
    */
   void promote(long newTerm, long startupNs) {
     Check.that(term == 0 && newTerm != 0, "promoted twice", term, newTerm);
@@ -175,7 +177,7 @@ final class Lessor {
     awaitsConfirmation = false;
     lastPostponedDueNs = clock.nowNs();
     batchSize.reset();
-    load(Math.max(timing.electionTimeoutNs(), startupNs));
+    load(Math.max(timing.promotionExtensionNs(), startupNs));
   }
 
   /** Ends the term and discards all deadlines, because only the leader may expire leases. */
@@ -186,6 +188,7 @@ final class Lessor {
     queue.clear();
     pinned.clear();
     guard.reset();
+    delegations.clear();
   }
 
   // Tracking the set of leases.
@@ -288,7 +291,7 @@ final class Lessor {
     int slot = queue.find(lease);
     return slot != DeadlineQueue.NOT_FOUND
         ? slot
-        : add(lease, loadCursor == null ? 0 : timing.electionTimeoutNs());
+        : add(lease, loadCursor == null ? 0 : timing.promotionExtensionNs());
   }
 
   // Client requests.
@@ -334,10 +337,11 @@ final class Lessor {
     }
     long nowNs = clock.nowNs();
     if (queue.deadlineNs(slot) - requestedNs <= 0) {
-      if (!isExpiryDeferred(slot, nowNs)) {
+      if (isExpiryDeferred(slot, nowNs)) {
+        guard.onLateRenewal(slot, nowNs);
+      } else if (delegations.latestDeadlineNs(slot) - requestedNs <= 0) {
         return Renewals.EXPIRING;
       }
-      guard.onLateRenewal(slot, nowNs);
     }
     guard.onRenewal(slot, nowNs);
     queue.setFlag(slot, RENEWED, true);
@@ -356,6 +360,11 @@ final class Lessor {
     guard.onRenewedThrough(processId, slots);
   }
 
+  /** See {@link Delegations#onReport}. */
+  long onReport(long processId, DelegateReport report) {
+    return delegations.onReport(processId, report);
+  }
+
   /** Returns a lease's remaining nanoseconds, or {@link Renewals#UNKNOWN}. */
   long remainingNs(int slot) {
     if (slot == DeadlineQueue.NOT_FOUND) {
@@ -363,7 +372,12 @@ final class Lessor {
     }
     long nowNs = clock.nowNs();
     long remainingNs = queue.deadlineNs(slot) - nowNs;
-    return remainingNs < 0 && isExpiryDeferred(slot, nowNs) ? 0 : remainingNs;
+    return remainingNs < 0 && outlivesDeadline(slot, nowNs) ? 0 : remainingNs;
+  }
+
+  /** Returns whether a lease that is past its deadline is waiting for a delegate or the guard. */
+  private boolean outlivesDeadline(int slot, long nowNs) {
+    return delegations.latestDeadlineNs(slot) - nowNs > 0 || isExpiryDeferred(slot, nowNs);
   }
 
   /** Returns up to {@code limit} IDs of leases whose expiry the guard is deferring. */
@@ -423,7 +437,7 @@ final class Lessor {
     }
     return () -> {
       overdue.removeIf(
-          id -> !queue.expiresBy(id, nowNs) || isExpiryDeferred(queue.find(id), clock.nowNs()));
+          id -> !queue.expiresBy(id, nowNs) || outlivesDeadline(queue.find(id), clock.nowNs()));
       return overdue.isEmpty() && !checkpointer.isInFlight() && !queue.isDue(nowNs);
     };
   }
@@ -475,6 +489,7 @@ final class Lessor {
     DueLeases due = new DueLeases();
     queue.poll(clock.nowNs(), timing.leasesPerTask(), due);
     guard.review(clock.nowNs());
+    delegations.removeTimedOut(clock.nowNs());
     if (!due.expired.isEmpty()) {
       proposeExpiry(due.expired);
     }
@@ -542,11 +557,15 @@ final class Lessor {
     }
 
     /**
-     * Collects a lease for revocation, or postpones it for the expiry guard. Returns false if the
-     * whole queue has to wait.
+     * Collects a lease for revocation, or postpones it for a delegate or the expiry guard. Returns
+     * false if the whole queue has to wait.
      */
     private boolean tryExpire(int slot, long nowNs) {
-      if (queue.deadlineNs(slot) - confirmedNs > 0) {
+      long latestDeadlineNs = delegations.latestDeadlineNs(slot);
+      long delegatedNs = latestDeadlineNs - nowNs;
+      if (delegatedNs > 0) {
+        guard.onUnreported(slot);
+      } else if (latestDeadlineNs - confirmedNs > 0) {
         awaitsConfirmation = true;
         return false;
       }
@@ -554,7 +573,7 @@ final class Lessor {
         return false; // resumes when a proposal completes
       }
       if (!queue.hasFlag(slot, REVOKING)) {
-        long deferralNs = guard.deferralNs(slot, nowNs);
+        long deferralNs = Math.max(delegatedNs, guard.deferralNs(slot, nowNs));
         if (deferralNs > 0 || guard.awaitsKeys(slot, nowNs)) {
           queue.setDueTime(slot, nextPostponedDueNs(nowNs));
           if (deferralNs > 0) {

@@ -3,6 +3,7 @@ package io.mooring.lease;
 import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.DelegateReport;
 import io.mooring.base.BackPressure;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
@@ -15,6 +16,7 @@ import io.mooring.machine.View;
 import io.mooring.raft.Consensus;
 import io.mooring.raft.RaftStatus;
 import io.vertx.core.Future;
+import io.vertx.core.Promise;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -170,6 +172,27 @@ public final class Renewals {
         .map(unapplied -> unapplied == null ? null : new Confirmation(term, unapplied))
         .compose(
             confirmation -> submit(caller, Kind.RENEW, ids, followerId, requestedNs, confirmation));
+  }
+
+  /**
+   * Processes a report from a {@link LeaseDelegate}. This needs no leadership confirmation, because
+   * the delegate obtains its own.
+   *
+   * @param caller the event loop on which the future completes
+   * @return the ID of the delegate's session, or 0 if it has timed out. Fails unless this member
+   *     tracks deadlines in the report's term
+   */
+  public Future<Long> report(Loop caller, long processId, DelegateReport report) {
+    Promise<Long> session = caller.promise();
+    loop.execute(() -> {
+      if (lessor.term() != 0 && isLeaderIn(report.getTerm())) {
+        detectPauseOrJump.run();
+        session.complete(lessor.onReport(processId, report));
+      } else {
+        session.fail(EtcdError.NOT_LEADER.exception());
+      }
+    });
+    return session.future();
   }
 
   /**

@@ -101,7 +101,13 @@ public final class DeferralPolicy {
    * @param groupIsLost whether the {@link FailureRatio} in one of its groups exceeds the threshold
    */
   public record Overdue(
-      Kind kind, History history, long ttlNs, long lastSeenNs, long lateNs, boolean groupIsLost) {}
+      Kind kind, History history, long ttlNs, long lastSeenNs, long lateNs, boolean groupIsLost) {
+
+    /** Returns a copy with a later {@link #lastSeenNs}. */
+    public Overdue seenLaterBy(long ns) {
+      return new Overdue(kind, history, ttlNs, lastSeenNs + ns, lateNs, groupIsLost);
+    }
+  }
 
   /**
    * The regions in which an instance may run.

@@ -14,6 +14,7 @@ import io.mooring.outage.DeferralPolicy.Kind;
 import io.mooring.outage.GuardedPrefix;
 import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -24,7 +25,7 @@ import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the keys of leases on a reader thread, for the expiry guard. */
+/** Reads the keys of leases on a reader thread, for the expiry guard and for delegation. */
 public final class LeaseKeysReader implements LeaseKeys {
 
   /**
@@ -43,6 +44,11 @@ public final class LeaseKeysReader implements LeaseKeys {
     default @Nullable String regionOf(ByteString key) {
       return null;
     }
+
+    /** Returns whether the key is known to belong to an instance, in any layout. */
+    default boolean isInstance(ByteString key) {
+      return regionOf(key) != null;
+    }
   }
 
   private final Loop loop;
@@ -51,7 +57,7 @@ public final class LeaseKeysReader implements LeaseKeys {
   private final List<GuardedPrefix> prefixes;
   private final KeyClassifier classifier;
 
-  /** Creates a reader whose futures complete on {@code loop}, the strand of lease expiry. */
+  /** Creates a reader whose futures complete on {@code loop}. */
   public LeaseKeysReader(
       Loop loop,
       ReaderPool readers,
@@ -68,6 +74,46 @@ public final class LeaseKeysReader implements LeaseKeys {
   @Override
   public Future<List<Summary>> lookUp(long[] leaseIds) {
     return readers.submit(loop, () -> read(leaseIds), EtcdError.TOO_MANY_REQUESTS);
+  }
+
+  /**
+   * Finds the leases that hold a registration and nothing else.
+   *
+   * @return {@code INSTANCE} or {@code RELAYED_LEASE} for each of those, and {@code LEASE} for all
+   *     others
+   */
+  public Future<List<Kind>> registrationKinds(long[] leaseIds) {
+    return readers.submit(
+        loop,
+        () -> {
+          try (Snapshot snapshot = view.get().engine().snapshot()) {
+            return Arrays.stream(leaseIds).mapToObj(id -> registrationKind(snapshot, id)).toList();
+          }
+        },
+        EtcdError.TOO_MANY_REQUESTS);
+  }
+
+  private Kind registrationKind(Snapshot snapshot, long leaseId) {
+    Kind result = Kind.LEASE;
+    try (TableCursor rows =
+        LeaseRows.attachments(snapshot, leaseId, LeaseRows.emptyValue(), null)) {
+      while (rows.next()) {
+        ByteString key = ByteString.copyFrom(LeaseRows.attachedKey(rows.key()));
+        Kind kind = classify(snapshot, key, lockSuffix(leaseId));
+        if (kind == Kind.LOCK || (kind == Kind.LEASE && !classifier.isInstance(key))) {
+          return Kind.LEASE;
+        }
+        result =
+            kind == Kind.RELAYED_LEASE || result == Kind.RELAYED_LEASE
+                ? Kind.RELAYED_LEASE
+                : Kind.INSTANCE;
+      }
+    }
+    return result;
+  }
+
+  private Kind classify(Snapshot snapshot, ByteString key, ByteString lockSuffix) {
+    return key.endsWith(lockSuffix) ? Kind.LOCK : classifier.classify(snapshot, key);
   }
 
   private List<Summary> read(long[] leaseIds) {
@@ -91,7 +137,7 @@ public final class LeaseKeysReader implements LeaseKeys {
         LeaseRows.attachments(snapshot, leaseId, LeaseRows.emptyValue(), null)) {
       while (rows.next()) {
         ByteString key = ByteString.copyFrom(LeaseRows.attachedKey(rows.key()));
-        kinds.add(key.endsWith(lockSuffix) ? Kind.LOCK : classifier.classify(snapshot, key));
+        kinds.add(classify(snapshot, key, lockSuffix));
         List<GuardedPrefix> rules = GuardedPrefix.matching(prefixes, key);
         for (GuardedPrefix rule : rules) {
           ownKeys.merge(new Group(rule, requireNonNull(rule.groupOf(key))), 1, Integer::sum);

@@ -20,6 +20,7 @@ import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Strand;
 import io.mooring.lease.ExpiryGuardSettings;
+import io.mooring.lease.LeaseDelegate;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseKeys;
 import io.mooring.lease.LeaseVerticle;
@@ -40,6 +41,7 @@ import org.jspecify.annotations.Nullable;
  * <pre>
  *   always         {@link DiskSpaceMonitor}    monitors free space, on a thread that may block
  *   while serving  {@link LeaseExpiry}         leader: expires and renews leases
+ *                  {@link LeaseDelegate}       renews the registrations of this process's clients
  *                  {@link AutoCompaction}      leader: compacts old revisions
  *                  {@link HistoryAge}          tracks how far back the history goes
  *                  {@link DiskSpaceReclaimer}  reclaims compacted history when disk is low
@@ -54,10 +56,16 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
 
   private record Task(Runnable start, Runnable stop) {}
 
+  /** A tracked lease takes about 120 bytes, so a delegate uses at most 3% of the heap. */
+  private static final long HEAP_BYTES_PER_DELEGATED_LEASE = 4_096;
+
   private final ReplicatedStore store;
+  private final Loop loop;
+  private final long maxDelegatedLeases;
   private final Strand leaseStrand;
   private final ReaderPool readers;
   private final LeaseExpiry leases;
+  private final LeaseDelegate delegate;
   private final AutoCompaction compaction;
   private final HistoryStats history;
   private final Quotas.Tracker quotas;
@@ -73,6 +81,9 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
       @Nullable CompactionSampleFile samples,
       Runnable onRemoved) {
     this.store = store;
+    this.loop = loop;
+    this.maxDelegatedLeases =
+        restored.environment.memory().ledger().totalBytes() / HEAP_BYTES_PER_DELEGATED_LEASE;
     this.readers = restored.environment.threads().readers();
     StoreConfig config = restored.config;
     long memberId = config.memberId();
@@ -93,7 +104,9 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
             memberId,
             config.leases(),
             apply.meter()::totalExpiryNs);
+    delegate = new LeaseDelegate(loop, clock, raft, memberId, config.leases(), leases.renewals());
     whileServing.add(new Task(leases::start, leases::stop));
+    whileServing.add(new Task(delegate::start, delegate::stop));
 
     StoreConfig.Retention retention = config.retention();
     HistoryAge historyAge =
@@ -185,6 +198,15 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
     leases.enableGuard(new ExpiryGuardSettings(percent, minLeases, keys, store.outages()));
   }
 
+  /** Lets this process renew registrations itself. Must be called before {@link #serve}. */
+  public void enableDelegation(
+      LeaseKeysReader.KeyClassifier classifier, LeaseDelegate.Transport transport) {
+    LeaseKeysReader keys =
+        new LeaseKeysReader(loop, readers, store.raft()::view, List.of(), classifier);
+    delegate.enable(
+        new LeaseDelegate.Settings(keys::registrationKinds, transport, maxDelegatedLeases));
+  }
+
   /** Must be called before {@link #serve}. */
   public void setKeyLayout(KeyLayout layout) {
     quotas.setLayout(layout);
@@ -211,19 +233,25 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
   }
 
   /**
-   * Runs the work that is due according to the clock. Any thread, while serving.
+   * Runs the work that is due according to the clock. It first releases the delegated leases, so
+   * that no report is in flight when a test advances the clocks. Any thread, while serving.
    *
    * @return the result of {@link LeaseExpiry#awaitSettled}, once any compaction that is due has
    *     also been applied
    */
   public Future<Boolean> awaitSettled(Loop caller) {
-    return leases
-        .awaitSettled(caller)
+    return delegate
+        .releaseAll(caller)
+        .compose(released -> leases.awaitSettled(caller))
         .compose(isLeader -> compaction.runDueCheck(caller).map(isLeader));
   }
 
   public LeaseExpiry leases() {
     return leases;
+  }
+
+  public LeaseDelegate delegate() {
+    return delegate;
   }
 
   public HistoryStats history() {

@@ -260,6 +260,7 @@ public final class LeaseWorld {
     public final Strand strand;
     public final Clock clock;
     public final LeaseExpiry expiry;
+    public final LeaseDelegate delegate;
     public final OutageHistory outages;
     public final int maxWaiting;
     private @Nullable View lagging;
@@ -270,6 +271,7 @@ public final class LeaseWorld {
       this.strand = new Strand(loop);
       this.clock = new Clock(loop::nowNs, () -> aheadNs);
       this.expiry = new LeaseExpiry(strand, clock, this, this, id, timing, () -> expiryNs);
+      this.delegate = new LeaseDelegate(loop, clock, this, id, timing, expiry.renewals());
       this.outages = new OutageHistory(clock, this, links, () -> MEMBERS, id, 2 * SECOND);
       this.maxWaiting = timing.maxWaiting();
     }

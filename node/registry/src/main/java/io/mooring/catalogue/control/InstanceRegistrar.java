@@ -295,18 +295,29 @@ public final class InstanceRegistrar {
   }
 
   /**
-   * Serves an instance's heartbeat without a write. This member may be lagging, so its catalog only
-   * suggests which lease to try. The member catches up concurrently with that renewal, and the
-   * up-to-date instance determines the outcome.
+   * Serves an instance's heartbeat without a write. If its lease is delegated to this member, the
+   * catalog is less than an election timeout old, and determines the outcome. Otherwise the catalog
+   * only suggests which lease to try, and the member catches up concurrently with that renewal.
    *
    * @param leaseOf returns the lease that the heartbeat renews, or 0 if a renewal is not enough
-   * @return the up-to-date instance, or empty if its lease was not renewed
+   * @return the instance, or empty if its lease was not renewed
    */
   public Future<Optional<Instance>> renew(
       Requester requester, InstanceName name, ToLongFunction<Instance> leaseOf) {
+    return renew(requester, name, leaseOf, true);
+  }
+
+  private Future<Optional<Instance>> renew(
+      Requester requester,
+      InstanceName name,
+      ToLongFunction<Instance> leaseOf,
+      boolean mayBeLocal) {
     Instance cached = catalogue.view().instance(name);
     long triedId = cached == null ? 0 : leaseOf.applyAsLong(cached);
-    Future<Boolean> tried = renewAndCatchUp(requester, triedId);
+    Future<Boolean> tried =
+        mayBeLocal && triedId != 0
+            ? renewLocallyOrCatchUp(requester, triedId)
+            : renewAndCatchUp(requester, triedId);
     return tried
         .compose(any -> catalogue.current(loop))
         .compose(view -> {
@@ -320,13 +331,23 @@ public final class InstanceRegistrar {
         });
   }
 
+  private Future<Boolean> renewLocallyOrCatchUp(Requester requester, long leaseId) {
+    return access
+        .authorizeRenewal(requester.context(), leaseId)
+        .compose(allowed ->
+            leases.tryRenewLocally(leaseId) > 0
+                ? Future.succeededFuture(true)
+                : renewAndCatchUp(requester, leaseId));
+  }
+
   private static boolean isSameVersion(Instance one, @Nullable Instance other) {
     return other != null && one.modRevision() == other.modRevision();
   }
 
   /**
    * Renews a TTL check and sets its status. If the status is unchanged, nothing is written, not
-   * even a new reason.
+   * even a new reason. Only a passing status is judged by the local catalog, so that a failure is
+   * never mistaken for one that is already stored.
    *
    * @return false if the cluster has no such TTL check
    */
@@ -345,7 +366,7 @@ public final class InstanceRegistrar {
     if (cached != null && leaseIfUnchanged.applyAsLong(cached) == 0) {
       return writeCheck(requester, name, checkId, state, reason);
     }
-    return renew(requester, name, leaseIfUnchanged)
+    return renew(requester, name, leaseIfUnchanged, state == HealthCheck.State.PASSING)
         .compose(renewed ->
             renewed.isPresent()
                 ? Future.succeededFuture(true)

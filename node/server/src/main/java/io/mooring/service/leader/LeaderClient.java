@@ -3,6 +3,7 @@ package io.mooring.service.leader;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.eventloop.Loop;
+import io.mooring.lease.LeaseDelegate;
 import io.mooring.machine.auth.Caller;
 import io.vertx.core.Future;
 
@@ -13,7 +14,7 @@ import io.vertx.core.Future;
  * member's response; {@code NOT_LEADER} means that it is not the leader. Any other failure means
  * that no response arrived.
  */
-public interface LeaderClient {
+public interface LeaderClient extends LeaseDelegate.Transport {
 
   /**
    * Renews leases.

@@ -1,6 +1,7 @@
 package io.mooring.service.leader;
 
 import io.mooring.eventloop.Loop;
+import io.mooring.lease.LeaseDelegate;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.Renewals;
 import io.vertx.core.Future;
@@ -44,6 +45,7 @@ public final class RenewalForwarder {
   private final Loop loop;
   private final LeaderRouter leaderRouter;
   private final LeaseExpiry localExpiry;
+  private final LeaseDelegate delegate;
   private LongArrayList pendingIds = new LongArrayList();
   private List<Promise<Long>> pendingPromises = new ArrayList<>();
   private int messagesInFlight;
@@ -58,14 +60,21 @@ public final class RenewalForwarder {
    * Creates the instance for one event loop. {@code localExpiry} tracks this member's own
    * deadlines.
    */
-  public RenewalForwarder(Loop loop, LeaderRouter leaderRouter, LeaseExpiry localExpiry) {
+  public RenewalForwarder(
+      Loop loop, LeaderRouter leaderRouter, LeaseExpiry localExpiry, LeaseDelegate delegate) {
     this.loop = loop;
     this.leaderRouter = leaderRouter;
     this.localExpiry = localExpiry;
+    this.delegate = delegate;
+  }
+
+  /** See {@link LeaseDelegate#tryRenew}. */
+  public long tryRenewLocally(long leaseId) {
+    return delegate.tryRenew(leaseId);
   }
 
   /**
-   * Renews a lease.
+   * Renews a lease through the leader, which is linearizable.
    *
    * @return its TTL in seconds, or 0 if the lease does not exist or has expired
    */
@@ -95,6 +104,7 @@ public final class RenewalForwarder {
     }
     messagesInFlight++;
     long term = leaderRouter.term();
+    long requestedNs = delegate.nowNs();
     long[] ids = pendingIds.toLongArray();
     List<Promise<Long>> waiting = pendingPromises;
     pendingIds = new LongArrayList(ids.length);
@@ -114,7 +124,11 @@ public final class RenewalForwarder {
             if (done.failed()) {
               waiting.get(i).fail(done.cause());
             } else {
-              completeRenewal(ids[i], term, done.result()[i], waiting.get(i));
+              long ttlSeconds = done.result()[i];
+              if (ttlSeconds > 0) {
+                delegate.onRenewedByLeader(ids[i], ttlSeconds, requestedNs);
+              }
+              completeRenewal(ids[i], term, ttlSeconds, waiting.get(i));
             }
           }
         });
@@ -139,11 +153,13 @@ public final class RenewalForwarder {
 
   /** Gets a lease's remaining time from the leader; see {@link Renewals#remainingNs}. */
   public Future<Long> remainingNs(long deadlineNs, long leaseId) {
-    return leaderRouter.callUnlessDemoted(
-        loop,
-        deadlineNs,
-        () -> localExpiry.renewals().remainingNs(loop, leaseId),
-        (leader, leaderId, timeoutNs) -> leader.remainingNs(loop, leaderId, leaseId, timeoutNs));
+    return leaderRouter
+        .callUnlessDemoted(
+            loop,
+            deadlineNs,
+            () -> localExpiry.renewals().remainingNs(loop, leaseId),
+            (leader, leaderId, timeoutNs) -> leader.remainingNs(loop, leaderId, leaseId, timeoutNs))
+        .map(remainingNs -> delegate.remainingNs(leaseId, remainingNs));
   }
 
   /** Returns the deadlines that this member tracks; see {@link LeaseExpiry#remainingTimes}. */

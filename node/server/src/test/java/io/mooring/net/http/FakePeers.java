@@ -4,6 +4,7 @@ import io.mooring.api.error.EtcdError;
 import io.mooring.api.error.WireError;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
+import io.mooring.api.internalpb.DelegateReport;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.auth.Caller;
 import io.mooring.raft.Leadership;
@@ -65,6 +66,11 @@ public final class FakePeers implements MemberLinks, Leadership, LeaderClient {
   @Override
   public Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs) {
     return renewals.apply(loop, ids);
+  }
+
+  @Override
+  public Future<Long> report(Loop loop, long leaderId, DelegateReport report, long timeoutNs) {
+    throw new AssertionError("this member has no delegated leases");
   }
 
   @Override

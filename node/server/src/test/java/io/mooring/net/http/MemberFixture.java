@@ -32,6 +32,7 @@ import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Strand;
 import io.mooring.eventloop.ThreadLoop;
+import io.mooring.lease.LeaseDelegate;
 import io.mooring.lease.LeaseExpiry;
 import io.mooring.lease.LeaseTiming;
 import io.mooring.net.grpc.EtcdRoutes;
@@ -146,7 +147,7 @@ public final class MemberFixture implements AutoCloseable {
                 ELECTION_TIMEOUT_NS,
                 2,
                 new AtomicLong()::incrementAndGet),
-            new ServiceFactory.Cluster(consensus, admission, peers, expiry),
+            new ServiceFactory.Cluster(consensus, admission, peers, expiry, noDelegation()),
             new ServiceFactory.Store(
                 consensus::view, consensus::addEventSink, consensus.pins(), readers),
             memory(),
@@ -175,6 +176,16 @@ public final class MemberFixture implements AutoCloseable {
 
   private static void fail(String where, Throwable cause) {
     throw new AssertionError(where, cause);
+  }
+
+  private LeaseDelegate noDelegation() {
+    return new LeaseDelegate(
+        leaseLoop,
+        Clock.of(leaseLoop),
+        consensus,
+        INFO.memberId(),
+        LeaseTiming.of(ELECTION_TIMEOUT_NS),
+        expiry.renewals());
   }
 
   private LeaseExpiry noExpiry() {

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.api.internalpb.Command;
+import io.mooring.api.internalpb.DelegateReport;
 import io.mooring.api.testing.Covers;
 import io.mooring.eventloop.Loop;
 import io.mooring.lease.LeaseWorld;
@@ -36,7 +37,8 @@ class RenewalForwarderTest {
     LeaseWorld.Member asked = world.members.get(askedId - 1);
     LeaderRouter router =
         new LeaderRouter(asked, new Members(world, new ArrayList<>()), askedId, SECOND);
-    RenewalForwarder client = new RenewalForwarder(world.client, router, asked.expiry);
+    RenewalForwarder client =
+        new RenewalForwarder(world.client, router, asked.expiry, asked.delegate);
     world.extraProposalNs = 2 * SECOND;
     world.lead(1);
     world.sim.runUntil(() -> world.proposals.stream().anyMatch(Command::hasExpireLeases), 100_000);
@@ -95,7 +97,7 @@ class RenewalForwarderTest {
       world.lead(1);
       world.sim.advance(SECOND);
       LeaderRouter router = new LeaderRouter(asked, new Members(world, messages), asked.id, SECOND);
-      client = new RenewalForwarder(world.client, router, asked.expiry);
+      client = new RenewalForwarder(world.client, router, asked.expiry, asked.delegate);
     }
   }
 
@@ -105,6 +107,11 @@ class RenewalForwarderTest {
     public Future<long[]> renew(Loop loop, long leaderId, long term, long[] ids, long timeoutNs) {
       messages.add(ids.length);
       return world.members.get((int) leaderId - 1).expiry.renewals().renew(loop, ids);
+    }
+
+    @Override
+    public Future<Long> report(Loop loop, long leaderId, DelegateReport report, long timeoutNs) {
+      throw new AssertionError("not called");
     }
 
     @Override

@@ -354,7 +354,8 @@ final class Incarnation {
         new ServiceFactory(
             new ServiceFactory.Settings(
                 info(), ServiceLimits.DEFAULT, Settings.SECOND, 2, member.random::nextLong),
-            new ServiceFactory.Cluster(raft, store.admission(), otherLeader, leaseExpiry),
+            new ServiceFactory.Cluster(
+                raft, store.admission(), otherLeader, leaseExpiry, tasks.delegate()),
             new ServiceFactory.Store(apply::view, apply::addEventSink, pins, readers),
             new ServiceFactory.Memory(
                 replyMemory,

@@ -5,6 +5,7 @@ import io.mooring.api.etcdserverpb.MemberPromoteRequest;
 import io.mooring.api.etcdserverpb.MemberPromoteResponse;
 import io.mooring.api.internalpb.CompareRequest;
 import io.mooring.api.internalpb.CompareResponse;
+import io.mooring.api.internalpb.DelegateReport;
 import io.mooring.eventloop.Loop;
 import io.mooring.machine.View;
 import io.mooring.machine.auth.Caller;
@@ -171,6 +172,19 @@ final class SimulatedPeers implements Peers, LeaderClient {
   private Future<long[]> renewAt(Incarnation leader, long term, long[] ids, long sentNs) {
     return RenewalInvariants.serve(
         leader, new RenewalInvariants.Forwarded(member.id, term, ids, sentNs));
+  }
+
+  @Override
+  public Future<Long> report(Loop loop, long leaderId, DelegateReport report, long timeoutNs) {
+    return world.network.call(
+        member,
+        loop,
+        leaderId,
+        timeoutNs,
+        leader ->
+            leader.serving && LeaderRouter.isLeader(leader.raft, leaderId)
+                ? leader.leaseExpiry.renewals().report(leader.peerLoop, member.id, report)
+                : Future.failedFuture(EtcdError.NOT_LEADER.exception()));
   }
 
   @Override
