@@ -3,13 +3,16 @@
  * remaining TTL of long ones, and proposes the revocation of expired ones. Start with {@link
  * io.mooring.lease.LeaseExpiry}.
  *
- * <p>Everything runs on one {@code Strand}: periodic work on the lease event loop, and renewals on
- * the thread that delivers them, unless the strand is busy. Times are nanoseconds on the member's
- * {@code Clock}. This package never modifies a lease directly: the set of leases is replicated
- * state ({@code machine.lease}), and changes only through consensus.
+ * <p>{@link io.mooring.lease.LeaseDelegate} is the exception: it runs on every member and read
+ * replica, and renews the registrations that the leader has delegated to it.
  *
- * <p>The diagram shows a renewal sent to a follower. A renewal sent to the leader goes straight to
- * {@code Renewals}, which requests a ReadIndex for it.
+ * <p>Everything else runs on one {@code Strand}: periodic work on the lease event loop, and
+ * renewals on the thread that delivers them, unless the strand is busy. Times are nanoseconds on
+ * the member's {@code Clock}. This package never modifies a lease directly: the set of leases is
+ * replicated state ({@code machine.lease}), and changes only through consensus.
+ *
+ * <p>The diagram shows a renewal that a follower forwards. A renewal sent to the leader goes
+ * straight to {@code Renewals}, which requests a ReadIndex for it.
  *
  * <pre>
  *   follower                                    leader
