@@ -59,6 +59,7 @@
     <module>client/vertx</module>
     <module>client/grpc</module>
     <module>client/spring</module>
+    <module>testing/cpu-times</module>
     <module>testing/tests</module>
   </modules>
 

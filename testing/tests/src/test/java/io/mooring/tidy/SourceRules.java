@@ -26,8 +26,8 @@ final class SourceRules {
 
   private static final String NOWHERE = "(?!)";
 
-  /** The main sources of the TCK are tests, too. */
-  private static final String TEST_CODE = "/src/test/|^testing/storage-tck/";
+  /** The main sources of the TCK and of CI's JUnit listener are test code, too. */
+  private static final String TEST_CODE = "/src/test/|^testing/(storage-tck|cpu-times)/";
 
   private static final String TESTS = TEST_CODE + "|^bench/";
   private static final String NOT_NODE = "^(?!node/(\\w+/)?src/main/)";
