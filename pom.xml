@@ -902,7 +902,8 @@
         <errorprone.taste>-Xep:CanonicalDuration:OFF -Xep:MissingSummary:OFF -Xep:NonApiType:OFF -Xep:OperatorPrecedence:OFF -Xep:StringConcatToTextBlock:OFF -Xep:StringSplitter:OFF -Xep:UnnecessaryLambda:OFF</errorprone.taste>
         <!-- Nothing depends on the machine's locale, charset or time zone. %s formats a whole number without them. -->
         <errorprone.portable>-Xep:DefaultLocale:WARN -Xep:StringCaseLocaleUsage:WARN -Xep:DefaultCharset:WARN -Xep:JavaTimeDefaultTimeZone:WARN</errorprone.portable>
-        <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:.*/target/generated-.* -XepOpt:NullAway:OnlyNullMarked=true ${errorprone.design} ${errorprone.taste} ${errorprone.portable}</errorprone.common>
+        <errorprone.excluded>.*/target/generated-.*</errorprone.excluded>
+        <errorprone.common>-Xplugin:ErrorProne -XepExcludedPaths:${errorprone.excluded} -XepOpt:NullAway:OnlyNullMarked=true ${errorprone.design} ${errorprone.taste} ${errorprone.portable}</errorprone.common>
         <errorprone>${errorprone.common} -Xep:NullAway:ERROR</errorprone>
         <!-- Tests need no type annotations: a null fails the test. Their numbers are small, and their host is loopback. -->
         <errorprone.tests>${errorprone.common} -Xep:NullAway:OFF -Xep:AddressSelection:OFF -Xep:IntLongMath:OFF -Xep:NarrowCalculation:OFF</errorprone.tests>
