@@ -1,5 +1,5 @@
-# Runs the gate for each change, and the README's commands on macOS and Windows. Each night, and on
-# request, it adds the long runs, each as a job. CONTRIBUTING.md describes the tiers.
+# Runs the gate for each change, as parallel jobs, and the README's commands on macOS and Windows. Each
+# night, and on request, it adds the long runs, each as a job. CONTRIBUTING.md describes the tiers.
 name: CI
 
 on:
@@ -18,7 +18,7 @@ concurrency:
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  # .ci/long alone knows the long runs.
+  # Lists the jobs, each as a name and a command. The gate's jobs together run every step of .ci/run.
   plan:
     runs-on: ubuntu-latest
     timeout-minutes: 5
@@ -31,13 +31,20 @@ jobs:
       - id: list
         shell: bash
         run: |
-          names=gate
-          case $GITHUB_EVENT_NAME in schedule | workflow_dispatch) names="gate $(.ci/long | xargs)" ;; esac
-          parts=$(jq -c -R 'split(" ")' <<<"$names")
+          list='gate-lint  .ci/run install changed lint release checks
+          gate-verify     .ci/run install launcher training verify tutorial
+          gate-modules    .ci/run install release modules left-behind
+          gate-processes  .ci/run install release processes left-behind
+          gate-alone      .ci/run install release alone
+          gate-examples   .ci/run install clients migration packages'
+          case $GITHUB_EVENT_NAME in
+            schedule | workflow_dispatch) list+=$'\n'$(.ci/long | sed 's|.*|& .ci/long &|') ;;
+          esac
+          parts=$(jq -c -n -R '[inputs | capture("(?<name>[^ ]+) +(?<command>.+)")]' <<<"$list")
           echo "parts=$parts" >>"$GITHUB_OUTPUT"
 
   run:
-    name: ${{ matrix.part }}
+    name: ${{ matrix.part.name }}
     needs: plan
     strategy:
       fail-fast: false
@@ -53,9 +60,8 @@ jobs:
     env:
       LANG: C.UTF-8
       MOORING_CI_CACHE: /var/cache/mooring-ci
-      PART: ${{ matrix.part }}
       # The first job to finish saves a cache, and only one long run builds the older releases.
-      KIND: ${{ matrix.part == 'releases' && 'releases' || 'tools' }}
+      KIND: ${{ matrix.part.name == 'releases' && 'releases' || 'tools' }}
     steps:
       # Without Git, the checkout would be an archive without history.
       - name: Install what a bare image lacks
@@ -83,16 +89,12 @@ jobs:
           key: ci-${{ env.KIND }}-${{ hashFiles('**/pom.xml', '.ci/install', '.ci/releases') }}
           restore-keys: ci-${{ env.KIND }}-
 
-      - if: matrix.part == 'gate'
-        run: .ci/run
-
-      - if: matrix.part != 'gate'
-        run: .ci/long "$PART"
+      - run: ${{ matrix.part.command }}
 
       - if: failure()
         uses: actions/upload-artifact@v4
         with:
-          name: test-reports-${{ matrix.part }}
+          name: test-reports-${{ matrix.part.name }}
           path: |
             **/target/*-reports/
             **/target/test.log
