@@ -37,6 +37,7 @@ public final class CommandSyntax {
   private static final Set<String> ESSENTIALS =
       Set.of(
           "fleet",
+          "capacity",
           "quiet",
           "watch",
           "failover",

@@ -157,15 +157,20 @@ final class ConnectedTarget implements AutoCloseable {
   }
 
   private boolean passesReadyz(Endpoint server) {
-    ProductionSettings production = production();
     try {
-      context
-          .application()
-          .readPage(server, "/readyz", production == null ? Credentials.NONE : production.user());
+      readPage(server, "/readyz");
       return true;
     } catch (IOException notYet) {
       return false;
     }
+  }
+
+  /** Reads a page from a member or replica that the benchmark started. */
+  String readPage(Endpoint server, String path) throws IOException {
+    ProductionSettings production = production();
+    return context
+        .application()
+        .readPage(server, path, production == null ? Credentials.NONE : production.user());
   }
 
   /**

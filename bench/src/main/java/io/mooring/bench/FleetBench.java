@@ -1,5 +1,6 @@
 package io.mooring.bench;
 
+import static io.mooring.bench.RegistryScenario.CONCURRENT_CONNECTS;
 import static io.mooring.bench.RegistryScenario.LOSS_TIMEOUT_SECONDS;
 import static io.mooring.bench.RegistryScenario.TIMEOUT_SECONDS;
 import static io.mooring.loadclient.Waits.await;
@@ -14,8 +15,6 @@ import io.mooring.bench.report.MetricTable;
 import io.mooring.bench.report.Unit;
 import io.mooring.bench.support.Text;
 import io.mooring.bench.target.ProcessUsage;
-import io.mooring.loadclient.GrpcConnector;
-import io.mooring.loadclient.ProductionSettings;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -35,11 +34,10 @@ import picocli.CommandLine.Option;
         "Simulates a fleet of clients that each have their own connection, register ten instances"
             + " and watch five services. By default, measures peak throughput for connecting,"
             + " registering, replacing instances, listing services and client startup. With"
-            + " --normal-load, measures CPU time and latency at a fixed request rate instead. Each"
+            + " --normal-load, measures CPU time and latency while every instance renews its lease at the default TTL. Each"
             + " round starts new members. Add --production for TLS and authentication.")
 final class FleetBench extends RegistryPreset {
   private static final int DEFAULT_SECONDS = 5;
-  private static final int CONCURRENT_CONNECTS = 32;
   private static final int GENERATOR_WARM_UP_CONNECTS_PER_CLIENT = 4;
   private static final int MAX_WARM_UP_PASSES = 3;
 
@@ -56,7 +54,10 @@ final class FleetBench extends RegistryPreset {
       description = "Duration of each phase [5s], or of the warm period with --normal-load [1m]")
   double seconds;
 
-  @Option(names = "--rate", description = "Requests per second, with --normal-load [500]")
+  @Option(
+      names = "--rate",
+      description =
+          "With --normal-load, send a mix of this many requests per second, such as 500, instead of renewing every instance at the default TTL")
   int rate;
 
   @Option(
@@ -103,7 +104,7 @@ final class FleetBench extends RegistryPreset {
   @Override
   RegistryShape shape() {
     RegistryShape shape = RegistryShape.fleet(instances);
-    return normalLoad.isEnabled() ? shape.unrenewed().withTtl(NormalLoad.TTL_SECONDS) : shape;
+    return normalLoad.isEnabled() ? shape.unrenewed().withTtl(normalLoad.ttlSeconds()) : shape;
   }
 
   @Override
@@ -115,7 +116,7 @@ final class FleetBench extends RegistryPreset {
       normalLoad.validateOptions();
       turnsPerRound = normalLoad.turnsPerRound();
     } else {
-      unusedOptions.addAll(List.of("--restart-member", "--rate", "--warm-up"));
+      unusedOptions.addAll(List.of("--restart-member", "--renewals-only", "--rate", "--warm-up"));
     }
   }
 
@@ -137,10 +138,11 @@ final class FleetBench extends RegistryPreset {
     progress.startStep(turn.name + ": warming up the load generator");
     try (RegistryScenario scenario = prepare(turn);
         TransientClients transientClients = transientClients(scenario)) {
-      populate(scenario);
       if (normalLoad.isEnabled()) {
         normalLoad.warmUpLoadGenerator(scenario);
       } else {
+        scenario.connect();
+        scenario.populate();
         int connects = GENERATOR_WARM_UP_CONNECTS_PER_CLIENT * shape().clients();
         await(transientClients.runConnections(number -> number < connects), TIMEOUT_SECONDS);
       }
@@ -168,18 +170,7 @@ final class FleetBench extends RegistryPreset {
   RegistryScenario prepare(Turn turn) throws IOException {
     turn.target.startReplicas(replicas);
     ConnectedTarget.awaitIdle(List.of(turn.target));
-    ProductionSettings production = turn.target.servers().production();
-    GrpcConnector connector =
-        production == null
-            ? turn.target.connector
-            : production.forManyClients(turn.target.connector);
-    return new RegistryScenario(this, turn.target, connector, shape());
-  }
-
-  /** Connects the clients, registers their instances and starts their watches. */
-  static void populate(RegistryScenario scenario) throws IOException {
-    await(scenario.clients.connect(CONCURRENT_CONNECTS), TIMEOUT_SECONDS);
-    scenario.populate();
+    return RegistryScenario.withManyClients(this, turn.target);
   }
 
   private TransientClients transientClients(RegistryScenario scenario) {

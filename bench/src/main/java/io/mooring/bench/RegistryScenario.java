@@ -7,6 +7,7 @@ import io.mooring.bench.load.RegistryClients;
 import io.mooring.bench.load.RegistryShape;
 import io.mooring.bench.report.Report;
 import io.mooring.bench.support.Text;
+import io.mooring.bench.target.HeapAllocation;
 import io.mooring.bench.target.LocalServers;
 import io.mooring.loadclient.Endpoint;
 import io.mooring.loadclient.GrpcConnector;
@@ -15,11 +16,12 @@ import io.mooring.loadclient.Waits;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.function.ToDoubleFunction;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * A cluster and a fleet of registry clients, used by every {@link RegistryPreset}. The methods
@@ -35,6 +37,8 @@ final class RegistryScenario implements AutoCloseable {
   /** The timeout for a step that has no fixed duration, such as registering 100,000 instances. */
   static final int TIMEOUT_SECONDS = 1_800;
 
+  static final int CONCURRENT_CONNECTS = 32;
+
   final ConnectedTarget cluster;
   final GrpcConnector connector;
   final RegistryShape shape;
@@ -44,7 +48,7 @@ final class RegistryScenario implements AutoCloseable {
   private boolean ownsCluster;
 
   /** Creates the clients, which connect lazily. */
-  RegistryScenario(
+  private RegistryScenario(
       Workload workload, ConnectedTarget cluster, GrpcConnector connector, RegistryShape shape) {
     this.workload = workload;
     this.cluster = cluster;
@@ -56,6 +60,15 @@ final class RegistryScenario implements AutoCloseable {
 
   RegistryScenario(RegistryPreset preset, ConnectedTarget cluster) {
     this(preset, cluster, cluster.connector, preset.shape());
+  }
+
+  /** Returns a scenario whose clients use as little CPU time for TLS as possible. */
+  static RegistryScenario withManyClients(RegistryPreset preset, ConnectedTarget cluster)
+      throws IOException {
+    ProductionSettings production = cluster.servers().production();
+    GrpcConnector connector =
+        production == null ? cluster.connector : production.forManyClients(cluster.connector);
+    return new RegistryScenario(preset, cluster, connector, preset.shape());
   }
 
   /**
@@ -116,6 +129,10 @@ final class RegistryScenario implements AutoCloseable {
     return (System.nanoTime() - startNs) / 1e3;
   }
 
+  void connect() throws IOException {
+    await(clients.connect(CONCURRENT_CONNECTS));
+  }
+
   /**
    * Registers all instances and starts the watchers. Returns the registration time in microseconds.
    */
@@ -164,13 +181,49 @@ final class RegistryScenario implements AutoCloseable {
    * name, which yields NaN for a missing metric.
    */
   ToDoubleFunction<String> scrapeMetrics(int member) throws IOException {
-    Endpoint endpoint = cluster.target.endpoints().get(member);
-    ProductionSettings production = Objects.requireNonNull(cluster.servers().production());
-    String page = workload.context.application().readPage(endpoint, "/metrics", production.user());
+    String page = cluster.readPage(cluster.target.endpoints().get(member), "/metrics");
     return name -> {
       Matcher line = Pattern.compile("(?m)^" + name + " (\\S+)$").matcher(page);
       return line.find() ? Double.parseDouble(line.group(1)) : Double.NaN;
     };
+  }
+
+  /**
+   * Returns how many bytes of heap all members and replicas allocate per second, measured over the
+   * next {@code seconds}; NaN, with a warning, if their metrics cannot be read.
+   */
+  double measureAllocationRate(int seconds) throws IOException {
+    List<Endpoint> servers =
+        Stream.concat(cluster.target.endpoints().stream(), cluster.clientEndpoints().stream())
+            .distinct()
+            .toList();
+    var _ = readAllocations(servers); // a member's first scrape loads classes
+    List<Allocation> before = readAllocations(servers);
+    Waits.pause(1_000L * seconds);
+    List<Allocation> after = readAllocations(servers);
+    return IntStream.range(0, servers.size())
+        .mapToDouble(i -> after.get(i).rateSince(before.get(i)))
+        .sum();
+  }
+
+  private record Allocation(double bytes, long readNs) {
+    double rateSince(Allocation earlier) {
+      return (bytes - earlier.bytes) * 1e9 / (readNs - earlier.readNs);
+    }
+  }
+
+  private List<Allocation> readAllocations(List<Endpoint> servers) {
+    List<Allocation> all = new ArrayList<>();
+    for (Endpoint server : servers) {
+      double bytes = Double.NaN;
+      try {
+        bytes = HeapAllocation.bytes(cluster.readPage(server, "/metrics"));
+      } catch (IOException e) {
+        workload.warnings.add(cluster.name() + ": could not measure allocation: " + e.getMessage());
+      }
+      all.add(new Allocation(bytes, System.nanoTime()));
+    }
+    return all;
   }
 
   /** Lists this cluster among the report's targets, under the given name. */

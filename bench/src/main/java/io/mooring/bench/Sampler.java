@@ -84,6 +84,15 @@ final class Sampler {
       return percentile(step -> Objects.requireNonNull(step.requests.get(request)), percentile);
     }
 
+    double slowestResponse() {
+      return steps.stream()
+          .flatMap(step -> step.requests.values().stream())
+          .mapToLong(Histogram::getMaxValue)
+          .filter(micros -> micros > 0)
+          .max()
+          .orElse((long) (seconds() * 1e6));
+    }
+
     double watchDelay(int percentile) {
       return percentile(Step::events, percentile);
     }

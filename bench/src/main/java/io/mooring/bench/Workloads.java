@@ -37,6 +37,7 @@ final class Workloads {
         new SoakBench(context),
         new SizingBench(context),
         new FleetBench(context),
+        new CapacityBench(context),
         new CatalogueBench(context),
         new EurekaBench(context),
         new EurekaFaultsBench(context),

@@ -1,12 +1,16 @@
 package io.mooring.loadclient;
 
 import io.netty.channel.EventLoop;
+import java.util.Arrays;
+import java.util.PrimitiveIterator;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongConsumer;
+import java.util.stream.DoubleStream;
+import java.util.stream.IntStream;
 
 /**
  * The arrival times of an open-loop workload. Arrivals never depend on responses, and callers
@@ -46,6 +50,23 @@ public final class Pacer {
     Pacer pacer = new Pacer(perSecond, System.nanoTime(), Long.MAX_VALUE, random::nextExponential);
     pacer.advance();
     return pacer;
+  }
+
+  /**
+   * Returns the endless arrivals of {@code sources} independent timers with the same period and
+   * random phases, starting now. The timers fire in the same order in every period.
+   */
+  public static Pacer periodic(int sources, double periodSeconds, SplittableRandom random) {
+    double[] gaps = DoubleStream.generate(random::nextExponential).limit(sources).toArray();
+    double meanGap = Arrays.stream(gaps).average().orElse(1);
+    PrimitiveIterator.OfDouble cycle =
+        IntStream.iterate(0, i -> (i + 1) % sources).mapToDouble(i -> gaps[i] / meanGap).iterator();
+    return new Pacer(sources / periodSeconds, System.nanoTime(), Long.MAX_VALUE, cycle::nextDouble);
+  }
+
+  /** Returns how long the next arrival is overdue; 0 if it is not due. */
+  public long lagNs(long nowNs) {
+    return isDue(nowNs) ? nowNs - dueNs() : 0;
   }
 
   public boolean isDue(long nowNs) {

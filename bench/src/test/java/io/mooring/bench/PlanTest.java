@@ -259,6 +259,7 @@ class PlanTest {
       textBlock =
           """
           --replicas 17                               | --replicas: must be an integer from 0 to 16
+          --normal-load --renewals-only --rate 5      | --renewals-only cannot be used with --rate
           --normal-load --restart-member --replicas 1 | cannot be used with --replicas
           """)
   void invalidFleetOptionsAreRejected(String options, String message) {
@@ -271,11 +272,18 @@ class PlanTest {
   void theNormalLoadHasItsOwnDefaults() {
     Plan usual = parse("fleet --normal-load");
     assertThat(sections(usual).get(0).description())
-        .contains("1,000 clients", "5 of 250 services", "500 per second", "180 to 240 s");
+        .contains("1,000 clients", "5 of 250 services", "180 to 240 s")
+        .contains("15 s lease every 5 s", "2,000 renewals per second", "60 lists, 25 gets");
     assertThat(usual.steps.get(0).workloads().get(0).rounds.count()).isOne();
 
     assertThat(sections(parse("fleet --normal-load --rate 0")).get(0).description())
-        .contains("500 per second");
+        .contains("2,000 renewals per second");
+    assertThat(
+            sections(parse("fleet --normal-load --renewals-only --instances 500"))
+                .get(0)
+                .description())
+        .contains("100 renewals per second")
+        .doesNotContain("lists");
     Plan given = parse("fleet --rounds 2 --normal-load --warm-up 20 --seconds 10 --rate 70");
     assertThat(given.ignoredOptions).isEmpty();
     assertThat(sections(given).get(0).description()).contains("70 per second", "20 to 30 s");
@@ -470,6 +478,7 @@ class PlanTest {
         "range-21 --from pom.xml | at least that many: the backup has 20",
         "--like gone            | --like: http://gone:2379: Connection refused",
         "put purge              | the purge workload was removed in 0.5.0; `mooring help bench all`",
+        "capacity --max-instances 100 | --instances, so that must not exceed --max-instances",
         "quiet --library rust   | --library: must be go or java",
         "--data-dir /none      | --data-dir: /none is not a writable directory",
         "--output /none/a.html | --output: cannot write /none/a.html",
@@ -509,6 +518,7 @@ class PlanTest {
           put watch --watchers 5              | ''
           quiet --members 3 --to leader       | --to
           fleet --rate 5 --restart-member     | --rate, --restart-member
+          fleet --renewals-only               | --renewals-only
           put --replicas 2                    | --replicas
           put --peer-delay 0.002s             | --peer-delay
           quiet --keys 100 --warm-up 1        | --keys, --warm-up

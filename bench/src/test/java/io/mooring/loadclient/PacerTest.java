@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class PacerTest {
@@ -46,5 +47,17 @@ class PacerTest {
             .count();
     assertThat(times).hasSizeBetween(49_000, 51_000);
     assertThat(Math.E * aboveMean / times.size()).isBetween(0.97, 1.03);
+  }
+
+  @Test
+  void eachPeriodicSourceKeepsItsPhase() {
+    Pacer pacer = Pacer.periodic(7, 5, new SplittableRandom(1));
+    long[] dueNs = LongStream.generate(pacer::take).limit(21).toArray();
+    assertThat(dueNs).isSorted();
+    for (int i = 7; i < dueNs.length; i++) {
+      assertThat(dueNs[i] - dueNs[i - 7]).isBetween(4_999_999_000L, 5_000_001_000L);
+    }
+    assertThat(pacer.lagNs(dueNs[0])).isZero();
+    assertThat(pacer.lagNs(dueNs[14] + 6_000_000_000L)).isBetween(999_999_000L, 1_000_001_000L);
   }
 }

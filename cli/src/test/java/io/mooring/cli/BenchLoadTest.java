@@ -15,10 +15,13 @@ import io.mooring.api.etcdserverpb.DeleteRangeRequest;
 import io.mooring.api.etcdserverpb.DeleteRangeResponse;
 import io.mooring.api.etcdserverpb.LeaseLeasesRequest;
 import io.mooring.api.etcdserverpb.LeaseLeasesResponse;
+import io.mooring.api.etcdserverpb.LeaseRevokeRequest;
+import io.mooring.api.etcdserverpb.LeaseRevokeResponse;
 import io.mooring.api.etcdserverpb.PutRequest;
 import io.mooring.api.etcdserverpb.RangeRequest;
 import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.mvccpb.KeyValue;
+import io.mooring.api.registry.InstanceRecord;
 import io.mooring.backup.BackupKeys;
 import io.mooring.bench.load.BackupData;
 import io.mooring.bench.load.ClientPool;
@@ -41,12 +44,14 @@ import io.mooring.net.tls.TestAuthority;
 import io.mooring.testing.TestNode;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
@@ -293,6 +298,67 @@ class BenchLoadTest {
         .as("each replacement reaches the 20 watchers of its service")
         .isEqualTo(20 * registry.outcome(0).join().replaced());
     registry.finish().join();
+  }
+
+  @Test
+  void periodicRenewalsOutliveTheTtlAndReportAnEndedLease() throws IOException {
+    Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
+    RegistryShape shape =
+        new RegistryShape(20, 1, 0, 3, Style.UNRENEWED, 6, "/services/periodic%d/", 200, 0, 8);
+    try (RegistryClients registry = new RegistryClients(connector, List.of(endpoint), shape)) {
+      OpenLoopTraffic traffic = new OpenLoopTraffic(registry);
+      traffic.renewPeriodically(10);
+      registry.register(0, 10).join();
+      traffic.renewPeriodically(20);
+      registry.register(10, 15).join();
+
+      // Four rounds take longer than the TTL.
+      Histogram renewals = new Histogram(3);
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> {
+            renewals.add(traffic.takeLatencies().join().get(OpenLoopTraffic.Request.RENEW));
+            return renewals.getTotalCount() > 4 * 15;
+          });
+      assertThat(registry.outcome(0).join().expired()).isZero();
+
+      ByteString key = ByteString.copyFromUtf8("/services/periodic0/12");
+      RangeRequest get = RangeRequest.newBuilder().setKey(key).build();
+      RangeResponse instance =
+          connector.call(endpoint, "/etcdserverpb.KV/Range", get, RangeResponse.parser());
+      connector.call(
+          endpoint,
+          "/etcdserverpb.Lease/LeaseRevoke",
+          LeaseRevokeRequest.newBuilder().setID(instance.getKvs(0).getLease()).build(),
+          LeaseRevokeResponse.parser());
+      await().atMost(Duration.ofMinutes(1)).until(() -> registry.outcome(0).join().expired() == 1);
+      registry.finish().join();
+    }
+  }
+
+  @Test
+  void renewingInstancesHaveTheRecordsOfTheJavaClient() throws IOException {
+    Endpoint endpoint = new Endpoint("127.0.0.1", member.clientPort(), false);
+    RegistryClients registry =
+        new RegistryClients(connector, List.of(endpoint), RegistryShape.growing(10));
+    registry.register().join();
+    RangeRequest list =
+        RangeRequest.newBuilder()
+            .setKey(ByteString.copyFromUtf8("/services/s00000/"))
+            .setRangeEnd(ByteString.copyFromUtf8("/services/s000000"))
+            .build();
+    RangeResponse found =
+        connector.call(endpoint, "/etcdserverpb.KV/Range", list, RangeResponse.parser());
+    registry.finish().join();
+
+    assertThat(found.getKvsList())
+        .hasSize(10)
+        .allSatisfy(key -> {
+          InstanceRecord instance = InstanceRecord.parse(key.getValue().toStringUtf8(), true);
+          assertThat(key.getLease()).isNotZero();
+          assertThat(instance.hasClientLayout()).isTrue();
+          assertThat(instance.via()).isEmpty();
+        });
   }
 
   private static void awaitResponsesOfEachKind(OpenLoopTraffic traffic) {

@@ -22,10 +22,11 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends open-loop requests from the clients of a {@link RegistryClients}. Arrivals form a Poisson
- * process, and latency is measured from the scheduled time, so a slow server cannot reduce its own
- * load. Failed requests are retried. It runs on the registry's event loop; the public methods may
- * be called from any thread.
+ * Sends open-loop requests from the clients of a {@link RegistryClients}. A mix of requests arrives
+ * as a Poisson process, and each instance can also renew its lease periodically. Latency is
+ * measured from the scheduled time, so a slow server cannot reduce its own load. Failed requests
+ * are retried. It runs on the registry's event loop; the public methods may be called from any
+ * thread.
  */
 public final class OpenLoopTraffic {
 
@@ -44,6 +45,21 @@ public final class OpenLoopTraffic {
     }
   }
 
+  /**
+   * How far the periodic renewals are behind their schedule, in seconds' worth of renewals.
+   *
+   * @param unsentSeconds those that the load generator has yet to send
+   * @param unansweredSeconds those that await a response
+   */
+  public record Backlog(double unsentSeconds, double unansweredSeconds) {
+    public double seconds() {
+      return unsentSeconds + unansweredSeconds;
+    }
+  }
+
+  /** Makes a load generator that is behind schedule read responses between its sends. */
+  private static final int MAX_RENEWALS_PER_POLL = 1_000;
+
   private static final List<Request> REQUESTS = List.of(Request.values());
 
   private final RegistryClients registry;
@@ -57,6 +73,13 @@ public final class OpenLoopTraffic {
   private int inFlight;
   private boolean stopped;
   private int startCount;
+  private boolean streamsOpened;
+
+  // The periodic renewals.
+  private Pacer renewalSchedule = Pacer.even(0, 0, 0);
+  private int renewingInstances;
+  private int nextToRenew;
+  private int unansweredRenewals;
 
   /** The registry's instances must have registered before {@link #start} is called. */
   public OpenLoopTraffic(RegistryClients registry) {
@@ -69,17 +92,15 @@ public final class OpenLoopTraffic {
   }
 
   /**
-   * Starts sending, or resumes after {@link #stop}. The first call opens each client's keepalive
-   * stream.
+   * Starts sending the mix, or resumes after {@link #stop}. While {@linkplain #renewPeriodically
+   * periodic renewals} are running, they take the place of the mix's renewals.
    *
    * @param maxInFlight arrivals are skipped while this many requests await a response
    */
   public void start(int perSecond, int maxInFlight) {
     loop.execute(() -> {
       int run = ++startCount;
-      if (run == 1) {
-        streams.forEach(KeepAliveStream::open);
-      }
+      openStreams();
       stopped = false;
       var _ =
           Pacer.poisson(perSecond, random)
@@ -87,11 +108,75 @@ public final class OpenLoopTraffic {
                   loop,
                   () -> stopped || run != startCount || registry.isClosed(),
                   dueNs -> {
-                    if (inFlight < maxInFlight) {
-                      send(nextRequest(), dueNs);
+                    Request request = nextRequest();
+                    if (inFlight < maxInFlight
+                        && (request != Request.RENEW || renewingInstances == 0)) {
+                      send(request, dueNs);
                     }
                   });
     });
+  }
+
+  /**
+   * Renews the leases of the first {@code instances} instances three times per TTL, until the next
+   * call or until the registry is closed. Call it before they register, because registration may
+   * take longer than the TTL. An instance is skipped while it has no lease.
+   */
+  public void renewPeriodically(int instances) {
+    Pacer schedule =
+        Pacer.periodic(instances, shape.renewalPeriodSeconds(), new SplittableRandom(1));
+    loop.execute(() -> {
+      openStreams();
+      renewalSchedule = schedule;
+      renewingInstances = instances;
+      schedule.poll(
+          loop,
+          () -> !schedule.equals(renewalSchedule) || registry.isClosed(),
+          this::sendDueRenewals);
+    });
+  }
+
+  private void sendDueRenewals() {
+    long nowNs = System.nanoTime();
+    for (int i = 0; i < MAX_RENEWALS_PER_POLL && renewalSchedule.isDue(nowNs); i++) {
+      long dueNs = renewalSchedule.take();
+      int instance = nextToRenew % renewingInstances;
+      nextToRenew = instance + 1;
+      if (registry.isRenewing(instance)) {
+        unansweredRenewals++;
+        var _ =
+            renew(instance)
+                .thenRun(() -> {
+                  unansweredRenewals--;
+                  recordLatency(Request.RENEW, dueNs);
+                });
+      }
+    }
+  }
+
+  /** Returns the current backlog. Periodic renewals must be running. */
+  public CompletableFuture<Backlog> backlog() {
+    return CompletableFuture.supplyAsync(
+        () ->
+            new Backlog(
+                renewalSchedule.lagNs(System.nanoTime()) / 1e9,
+                unansweredRenewals * shape.renewalPeriodSeconds() / renewingInstances),
+        loop);
+  }
+
+  private void openStreams() {
+    if (!streamsOpened) {
+      streamsOpened = true;
+      streams.forEach(KeepAliveStream::open);
+    }
+  }
+
+  private CompletableFuture<Void> renew(int instance) {
+    return streams.get(instance % streams.size()).renew(instance);
+  }
+
+  private void recordLatency(Request request, long dueNs) {
+    Recorder.record(Objects.requireNonNull(latencies.get(request)), dueNs, System.nanoTime());
   }
 
   private void send(Request request, long dueNs) {
@@ -113,12 +198,11 @@ public final class OpenLoopTraffic {
           case GET -> registry.client(client).get(registry.key(instance));
           case LIST -> registry.client(client).list(registry.prefix(instance));
           case REPLACE -> registry.replaceRolling(instance);
-          case RENEW -> streams.get(instance % streams.size()).renew(registry.lease(instance));
+          case RENEW -> renew(instance);
         };
     var _ =
         response.thenRun(() -> {
-          Histogram histogram = Objects.requireNonNull(latencies.get(request));
-          Recorder.record(histogram, dueNs, System.nanoTime());
+          recordLatency(request, dueNs);
           if (--inFlight == 0 && stopped) {
             drained.complete(null);
           }
@@ -155,7 +239,9 @@ public final class OpenLoopTraffic {
     }
   }
 
-  /** Stops sending, waits for the responses, and returns how many did not arrive in time. */
+  /**
+   * Stops sending the mix, waits for the responses, and returns how many did not arrive in time.
+   */
   public CompletableFuture<Integer> stop(int timeoutSeconds) {
     CompletableFuture<Void> done = new CompletableFuture<>();
     loop.execute(() -> {
@@ -173,7 +259,7 @@ public final class OpenLoopTraffic {
     return all;
   }
 
-  private record Renewal(long lease, CompletableFuture<Void> response) {}
+  private record Renewal(int instance, long lease, CompletableFuture<Void> response) {}
 
   /** One client's keepalive stream. If it ends, it is reopened and pending renewals are resent. */
   private final class KeepAliveStream implements ResponseListener {
@@ -196,8 +282,8 @@ public final class OpenLoopTraffic {
       channel.flush();
     }
 
-    CompletableFuture<Void> renew(long lease) {
-      Renewal renewal = new Renewal(lease, new CompletableFuture<>());
+    CompletableFuture<Void> renew(int instance) {
+      Renewal renewal = new Renewal(instance, registry.lease(instance), new CompletableFuture<>());
       pending.add(renewal);
       write(renewal);
       channel.flush();
@@ -217,7 +303,11 @@ public final class OpenLoopTraffic {
       long lease = Protobuf.peekNumber(message, LeaseKeepAliveResponse.ID_FIELD_NUMBER);
       for (int i = 0; i < pending.size(); i++) {
         if (pending.get(i).lease == lease) {
-          pending.remove(i).response.complete(null);
+          Renewal renewal = pending.remove(i);
+          if (Protobuf.peekNumber(message, LeaseKeepAliveResponse.TTL_FIELD_NUMBER) <= 0) {
+            registry.onLeaseEnded(renewal.instance, lease);
+          }
+          renewal.response.complete(null);
           return;
         }
       }

@@ -15,6 +15,7 @@ import io.mooring.loadclient.Endpoint;
 import io.mooring.loadclient.GrpcConnector;
 import io.mooring.loadclient.Pacer;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.EventLoop;
 import java.nio.charset.StandardCharsets;
@@ -43,6 +44,7 @@ import org.HdrHistogram.Histogram;
 public final class RegistryClients implements AutoCloseable {
 
   private static final int WAVES_PER_SECOND = 4;
+  private static final byte[] FIRST_EUREKA_FIELD = ",\"via\"".getBytes(StandardCharsets.US_ASCII);
 
   final EventLoop loop;
   final RegistryShape shape;
@@ -168,7 +170,15 @@ public final class RegistryClients implements AutoCloseable {
    */
   public CompletableFuture<Void> register() {
     loop.execute(renewals::start);
-    return runForEach(shape.instances(), this::register);
+    return register(0, shape.instances());
+  }
+
+  /**
+   * Registers only the instances from {@code from} up to {@code to}, exclusive. The shape must be
+   * {@linkplain RegistryShape#unrenewed unrenewed}.
+   */
+  public CompletableFuture<Void> register(int from, int to) {
+    return runForEach(to - from, i -> register(from + i));
   }
 
   private CompletableFuture<Void> register(int instance) {
@@ -395,6 +405,17 @@ public final class RegistryClients implements AutoCloseable {
     return renewals.lease(instance);
   }
 
+  boolean isRenewing(int instance) {
+    return renewals.isRenewing(instance);
+  }
+
+  /** Counts an instance as lost, unless it had already given up the lease that has ended. */
+  void onLeaseEnded(int instance, long lease) {
+    if (isRenewing(instance) && lease(instance) == lease) {
+      lostInstances.set(instance);
+    }
+  }
+
   String prefix(int instance) {
     return service(instance).prefix;
   }
@@ -434,12 +455,24 @@ public final class RegistryClients implements AutoCloseable {
         value.setByte(
             RegistryShape.RECORD_START.length() + GeneratedData.DIGITS,
             ','); // replaces the record's opening brace
+        if (shape.hasJavaClientRecords()) {
+          blankEurekaFields(value);
+        }
       } else {
         values.writeValue(value, number, random.nextLong());
       }
       put.setValue(ByteString.copyFrom(value.nioBuffer()));
     }
     return client(instance).call("/etcdserverpb.KV/Put", put.build());
+  }
+
+  /**
+   * Replaces the fields that follow the Java client's with spaces, so that the size is the same.
+   */
+  private static void blankEurekaFields(ByteBuf record) {
+    int end = ByteBufUtil.indexOf(Unpooled.wrappedBuffer(FIRST_EUREKA_FIELD), record);
+    String padding = " ".repeat(record.writerIndex() - end - 1);
+    record.setCharSequence(end, "}" + padding, StandardCharsets.US_ASCII);
   }
 
   /** Runs a task for each number below {@code count}, with bounded concurrency. */

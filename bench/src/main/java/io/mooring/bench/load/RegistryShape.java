@@ -24,6 +24,9 @@ public record RegistryShape(
     int watchConnections,
     int concurrency) {
 
+  /** The lease TTL of an instance that Mooring's Java client registers with default settings. */
+  public static final int DEFAULT_TTL_SECONDS = 15;
+
   private static final int MAX_RENEWALS_PER_SECOND = 200_000;
 
   private static final int WATCHERS_PER_SERVICE = 10;
@@ -51,7 +54,7 @@ public record RegistryShape(
     JAVA,
     /** One connection carries all renewals, at an even rate and in batches. */
     BATCHED,
-    /** Leases are not renewed. */
+    /** Leases are renewed only by {@link OpenLoopTraffic}, if at all. */
     UNRENEWED
   }
 
@@ -72,7 +75,16 @@ public record RegistryShape(
   public static RegistryShape quiet(int instances, int watchers, int clients, Style style) {
     int services = Math.min(instances, Math.max(1, watchers / WATCHERS_PER_SERVICE));
     return new RegistryShape(
-        instances, services, watchers, clients, style, 15, "/services/s%05d/", 200, 0, 64);
+        instances,
+        services,
+        watchers,
+        clients,
+        style,
+        DEFAULT_TTL_SECONDS,
+        "/services/s%05d/",
+        200,
+        0,
+        64);
   }
 
   /**
@@ -99,6 +111,25 @@ public record RegistryShape(
     return production(instances, 10, TransientClients.SERVICES_PER_CLIENT).withTtl(3_600);
   }
 
+  /**
+   * Returns a shape whose instances register in steps, with the default TTL. It has up to 1,000
+   * clients, and each service has up to 100 instances and one watcher, which detects expiries.
+   */
+  public static RegistryShape growing(int maxInstances) {
+    int services = Math.ceilDiv(maxInstances, 100);
+    return new RegistryShape(
+        maxInstances,
+        services,
+        services,
+        Math.clamp(maxInstances / 10, MIN_CLIENTS, 1_000),
+        Style.UNRENEWED,
+        DEFAULT_TTL_SECONDS,
+        "/services/s%05d/",
+        RECORD_BYTES,
+        0,
+        256);
+  }
+
   private static RegistryShape production(
       int instances, int instancesPerClient, int watchersPerTenInstances) {
     int tens = Math.max(1, instances / 10);
@@ -122,8 +153,22 @@ public record RegistryShape(
     return Math.max(2 << 20, 7L * instances * valueBytes / 2);
   }
 
+  /** Returns the interval at which a client renews a lease. */
+  public double renewalPeriodSeconds() {
+    return (double) ttlSeconds / Renewals.RENEWALS_PER_TTL;
+  }
+
   boolean hasRecords() {
     return valueBytes == RECORD_BYTES;
+  }
+
+  /**
+   * Whether records have only the fields that the Java client writes. The workloads that measure
+   * renewals need that, because a member treats the lease of a Eureka instance as one that it
+   * renews on the instance's behalf. The others keep the larger catalog entries of Eureka.
+   */
+  boolean hasJavaClientRecords() {
+    return hasRecords() && style == Style.UNRENEWED;
   }
 
   /** Returns this shape with a different lease TTL. */

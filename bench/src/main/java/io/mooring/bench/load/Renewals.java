@@ -98,6 +98,11 @@ final class Renewals {
     return leases[instance];
   }
 
+  /** Returns whether an instance's lease has been granted, and should be kept alive. */
+  boolean isRenewing(int instance) {
+    return renewing.get(instance);
+  }
+
   /**
    * Assigns an instance's next lease ID. An ID's offset from {@link #firstLease}, modulo the number
    * of instances, identifies its instance.

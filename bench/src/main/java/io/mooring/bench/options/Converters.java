@@ -63,7 +63,7 @@ final class Converters {
       case "--keys" -> intType(10, 100_000_000);
       case "--leases" -> intType(1, 100_000_000);
       case "--clients", "--watchers", "--versions" -> intType(1, 100_000);
-      case "--instances" -> intType(1, 10_000_000);
+      case "--instances", "--max-instances" -> intType(1, 10_000_000);
       case "--rate" -> intType(0, 10_000_000);
       case "--members" -> intType(1, 7);
       case "--replicas" -> intType(0, 16);

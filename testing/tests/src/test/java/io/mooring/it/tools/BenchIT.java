@@ -191,6 +191,7 @@ class BenchIT {
         bench(
             "fleet",
             "--normal-load",
+            "--renewals-only",
             "--replicas=1",
             "--production",
             "--instances=40",
@@ -199,7 +200,24 @@ class BenchIT {
       assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
       assertThat(bench.output())
           .containsPattern("Warm: renew, median +[1-9]")
-          .doesNotContain("missed", "no response", "failed");
+          .containsPattern("Warm: voters' CPU time per renewal +[0-9]")
+          .containsPattern("Warm: wakeups per request +[0-9]")
+          .containsPattern("Warm: allocation per request +[1-9]")
+          .doesNotContain("missed", "no response", "failed", "Warm: list");
+    }
+    assertThat(processesWithItsData()).isEmpty();
+    assertThat(data).isEmptyDirectory();
+  }
+
+  @Test
+  void searchesForTheCapacityUpToTheGivenSize() {
+    try (ServerProcess bench =
+        bench("capacity", "--members=1", "--instances=100", "--max-instances=150", "--seconds=3")) {
+      assertThat(bench.awaitEnd(300)).as(bench.output()).isZero();
+      assertThat(bench.output())
+          .containsSubsequence("memory: 100 instances", "memory: 150 instances")
+          .containsPattern("Instances kept alive +150\n")
+          .contains("the limit was --max-instances, not the cluster");
     }
     assertThat(processesWithItsData()).isEmpty();
     assertThat(data).isEmptyDirectory();
