@@ -2,10 +2,12 @@ package io.mooring.member;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.mooring.api.etcdserverpb.Member;
+import io.mooring.api.etcdserverpb.RangeRequest;
+import io.mooring.api.etcdserverpb.RangeResponse;
 import io.mooring.api.testing.Covers;
 import io.mooring.member.bootstrap.RevisionBump;
-import io.mooring.testing.MetricsPage;
 import io.mooring.testing.TestCluster;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
@@ -35,7 +37,7 @@ class ForceNewClusterTest {
 
   @Test
   @Covers("M17")
-  void aNewMemberGetsTheRevisionGapFromASnapshotEvenIfNoMemberWasRemoved() {
+  void aNewMemberReplaysTheRevisionGapIfNoMemberWasRemoved() {
     cluster.found("a");
     cluster.put("a", "old");
     cluster.stop("a");
@@ -43,9 +45,21 @@ class ForceNewClusterTest {
     cluster.join("new", false, "a");
     cluster.put("new", "later");
 
-    assertThat(cluster.status("new").getHeader().getRevision()).isGreaterThan(RevisionBump.DEFAULT);
-    assertThat(MetricsPage.get(cluster.clientPort("new"), "/metrics"))
-        .containsPattern("etcd_network_snapshot_receive_success\\S* 1");
+    assertThat(cluster.keys("new")).containsExactly("later", "old").isEqualTo(cluster.keys("a"));
+    assertThat(cluster.status("new").getHeader().getRevision())
+        .isGreaterThan(RevisionBump.DEFAULT)
+        .isEqualTo(cluster.status("a").getHeader().getRevision());
+    RangeRequest.Builder skipped = RangeRequest.newBuilder().setRevision(RevisionBump.DEFAULT / 2);
+    assertThat(
+            cluster
+                .client("new")
+                .call(
+                    "etcdserverpb.KV/Range",
+                    skipped.setKey(ByteString.copyFromUtf8("old")).build(),
+                    RangeResponse.getDefaultInstance())
+                .status()
+                .getDescription())
+        .contains("compacted");
   }
 
   /** The former cluster still runs, and tells the member that it was removed. */

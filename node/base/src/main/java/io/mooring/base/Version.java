@@ -20,7 +20,7 @@ public final class Version {
   public static final String MOORING = load();
 
   /** The previous release, which is the oldest that can share a cluster with this one. */
-  public static final String OLDEST_PEER = "0.3.0 (Git SHA 2431b839)";
+  public static final String OLDEST_PEER = "0.4.0 (Git SHA feb8af47)";
 
   private Version() {}
 

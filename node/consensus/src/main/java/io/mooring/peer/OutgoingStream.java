@@ -76,7 +76,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   private @Nullable Owner owner;
   private String peerVersion = "";
 
-  /** How often the peer expects a ping, or 0 if it didn't say. */
+  /** How often the peer expects a ping. Positive once the welcome has arrived. */
   private long peerPingIntervalNs;
 
   private boolean sentPortsOpen;
@@ -123,11 +123,9 @@ final class OutgoingStream implements FrameChannel.Listener {
     owner = newOwner;
     writePing(); // so that the peer learns this member's capacity before any message
     loop.timer(config.pingIntervalNs(), this::ping);
-    if (peerPingIntervalNs > 0) {
-      warnOfTimeoutMismatch();
-      if (peerPingIntervalNs < config.pingIntervalNs()) {
-        scheduleExtraPing();
-      }
+    warnOfTimeoutMismatch();
+    if (peerPingIntervalNs < config.pingIntervalNs()) {
+      scheduleExtraPing();
     }
   }
 
@@ -271,7 +269,7 @@ final class OutgoingStream implements FrameChannel.Listener {
   private void handleWelcome(GreetingResponse welcome) {
     if (welcome.getRejection() == GreetingResponse.Rejection.NONE) {
       peerVersion = welcome.getVersion();
-      peerPingIntervalNs = welcome.getPingIntervalNs();
+      peerPingIntervalNs = Math.max(1, welcome.getPingIntervalNs());
       welcomed.tryComplete(this);
       return;
     }

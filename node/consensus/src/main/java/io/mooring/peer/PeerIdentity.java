@@ -40,10 +40,10 @@ public record PeerIdentity(
     @Nullable ReplicaCredentials replica) {
 
   /** The oldest peer protocol version that this release supports: that of the previous release. */
-  static final int OLDEST_PROTOCOL = 3;
+  static final int OLDEST_PROTOCOL = 4;
 
   /** Each release raises this, so that a later one can tell it from its predecessor. */
-  static final int NEWEST_PROTOCOL = 4;
+  static final int NEWEST_PROTOCOL = 5;
 
   public PeerIdentity {
     peerUrls = List.copyOf(peerUrls);

@@ -192,13 +192,13 @@ class BadPeersTest {
   @Test
   @Covers("B96")
   void aRefusalNamesBothRangesOfProtocols() throws IOException {
-    GreetingResponse newer = refusalOf(frame(greeting().setOldestProtocol(5).setNewestProtocol(6)));
+    GreetingResponse newer = refusalOf(frame(greeting().setOldestProtocol(6).setNewestProtocol(7)));
     assertThat(newer.getRejection()).isEqualTo(Rejection.NO_COMMON_PROTOCOL);
     assertThat(newer.getText())
         .contains(
-            "Member 3 (9.9.9) supports peer protocol versions 5 to 6, and member 2 (test)"
-                + " supports 3 to 4");
-    GreetingResponse older = refusalOf(frame(greeting().setOldestProtocol(1).setNewestProtocol(2)));
+            "Member 3 (9.9.9) supports peer protocol versions 6 to 7, and member 2 (test)"
+                + " supports 4 to 5");
+    GreetingResponse older = refusalOf(frame(greeting().setOldestProtocol(2).setNewestProtocol(3)));
     assertThat(older.getRejection()).isEqualTo(Rejection.NO_COMMON_PROTOCOL);
     assertThat(older.getText())
         .contains("first upgrade all members to Mooring " + Version.OLDEST_PEER);

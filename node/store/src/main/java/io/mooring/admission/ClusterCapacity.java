@@ -224,9 +224,8 @@ public final class ClusterCapacity {
     long bytes = UNLIMITED;
     for (Report report : reports.values()) {
       if (isRecent(report)) {
-        long diskBytes = report.capacity.getDiskFullAtBytes();
         bytes = Math.min(bytes, report.capacity.getQuotaLimitBytes());
-        bytes = diskBytes == 0 ? bytes : Math.min(bytes, diskBytes);
+        bytes = Math.min(bytes, report.capacity.getDiskFullAtBytes());
       }
     }
     return bytes;

@@ -564,11 +564,6 @@ public final class ApplyDriver implements Applier {
     Check.that(
         newView.compactRevision() >= before.compactRevision(),
         "the compact revision went backward (M6)");
-    if (newView.gaps().lastResumed() > before.gaps().lastResumed()) {
-      // Once per recovery, at startup. A release that is rolled back to after a crash would replay
-      // the forced entry without its jump, and so reuse revisions.
-      engine.sync();
-    }
     view = newView;
     if (newView.compactRevision() > before.compactRevision()) {
       meter.recordCompactionStart(newView.compactRevision(), loop.nowNs());

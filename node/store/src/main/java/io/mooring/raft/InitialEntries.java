@@ -64,12 +64,12 @@ public final class InitialEntries {
    * needs. This applies if the member is new and the log may contain a forced entry. Replaying the
    * entries before the forced one would make the member count voters that are gone, or reject its
    * leader as a removed member (R21). The state does not record how members were removed, so any
-   * removal counts, and so does a revision gap, which a recovery leaves even if it removes no one.
+   * removal counts.
    *
    * @param previousIndex the index of the member's last entry
    */
   static boolean needsSnapshot(long previousIndex, View view) {
-    return previousIndex == 0 && (view.hasRemovedMembers() || !view.gaps().gaps().isEmpty());
+    return previousIndex == 0 && view.hasRemovedMembers();
   }
 
   private static void append(SegmentLog log, HardState hardState, Command command) {

@@ -44,6 +44,7 @@ class StoreLimitTest extends AdmissionFixture {
             .setQuotaLimitBytes(quotaBytes)
             .setIdleQuotaLimitBytes(quotaBytes)
             .setDiskLimitBytes(diskBytes)
+            .setDiskFullAtBytes(UNLIMITED)
             .build());
   }
 

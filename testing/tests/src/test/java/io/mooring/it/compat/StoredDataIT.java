@@ -120,7 +120,12 @@ class StoredDataIT {
     "FOLLOWER_COMMIT, lmdb, 3, " + SEPARATE,
     "FOLLOWER_COMMIT, rocksdb, 2, " + INLINE,
     "FOLLOWER_COMMIT, rocksdb, 3, " + SEPARATE,
-    "FOLLOWER_COMMIT, memory, 0,"
+    "FOLLOWER_COMMIT, memory, 0,",
+    "READ_REPLICAS, lmdb, 2, " + INLINE,
+    "READ_REPLICAS, lmdb, 3, " + SEPARATE,
+    "READ_REPLICAS, rocksdb, 2, " + INLINE,
+    "READ_REPLICAS, rocksdb, 3, " + SEPARATE,
+    "READ_REPLICAS, memory, 0,"
   })
   @Tag("releases")
   void aDataDirectoryOpensWhole(Release release, String engine, int format, String flag) {
@@ -204,7 +209,8 @@ class StoredDataIT {
     "LOG_OWNER,",
     "BORING_SSL,",
     "STREAMED_RENEWALS,",
-    "FOLLOWER_COMMIT,"
+    "FOLLOWER_COMMIT,",
+    "READ_REPLICAS,"
   })
   @Tag("releases")
   void usersAndABackupOpenWhole(Release release, String flag) {

@@ -22,7 +22,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("releases")
 class UnsupportedUpgradeIT {
 
-  private static final Release TOO_OLD = Release.FOLLOWER_COMMIT;
+  private static final Release TOO_OLD = Release.READ_REPLICAS;
 
   private static final String ADVICE =
       "first upgrade all members to Mooring " + Version.OLDEST_PEER;

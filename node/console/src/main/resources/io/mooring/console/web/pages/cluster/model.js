@@ -73,7 +73,7 @@ import { duration, since } from '../../lib/format.js';
  * @property {string} cause
  * @property {string} stages
  * @property {string} ending
- * @property {string} [client] missing if the member runs the previous release
+ * @property {string} client
  */
 
 /**
