@@ -16,7 +16,6 @@ import io.mooring.member.bootstrap.RemoteCluster;
 import io.mooring.member.datadir.Engines;
 import io.mooring.net.tls.ClientTls;
 import java.io.IOException;
-import java.net.HttpURLConnection;
 import java.net.UnknownHostException;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -92,14 +91,13 @@ final class BenchHost implements io.mooring.bench.options.HostApplication {
       options.put(ClientTls.SKIP_VERIFY, String.valueOf(!credentials.verifies()));
     }
     try (RemoteCluster cluster = new RemoteCluster(options, METRICS_TIMEOUT)) {
-      HttpURLConnection request =
-          MemberHttp.open(cluster, server + path, (int) METRICS_TIMEOUT.toMillis());
-      if (request.getResponseCode() != HttpURLConnection.HTTP_OK) {
+      MemberHttp.Response page = MemberHttp.get(server + path, cluster.tls(), METRICS_TIMEOUT);
+      if (!page.isOk()) {
         throw new IOException(
             "%s returned HTTP %s; use a client URL or one from --listen-metrics-urls"
-                .formatted(path, request.getResponseCode()));
+                .formatted(path, page.status()));
       }
-      return MemberHttp.readText(request);
+      return page.text();
     } catch (UnknownHostException e) {
       throw new IOException("no such host", e);
     }

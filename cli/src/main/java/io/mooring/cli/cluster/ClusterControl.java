@@ -14,7 +14,6 @@ import io.mooring.member.bootstrap.RemoteCluster;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintStream;
-import java.net.HttpURLConnection;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
@@ -233,9 +232,7 @@ final class ClusterControl {
       return status != null && status.leaderId() != 0;
     }
     try {
-      int timeoutMs = (int) STATUS_TIMEOUT.toMillis();
-      HttpURLConnection check = MemberHttp.open(remote, member.clientUrl() + "/readyz", timeoutMs);
-      return MemberHttp.send(check, null).status() == HttpURLConnection.HTTP_OK;
+      return MemberHttp.get(member.clientUrl() + "/readyz", remote.tls(), STATUS_TIMEOUT).isOk();
     } catch (IOException e) {
       return false;
     }

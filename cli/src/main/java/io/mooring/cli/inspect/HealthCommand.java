@@ -4,6 +4,7 @@ import io.mooring.api.error.Secrets;
 import io.mooring.base.StartupException;
 import io.mooring.cli.command.Command;
 import io.mooring.cli.command.Invocation;
+import io.mooring.cli.command.MemberHttp;
 import io.mooring.cli.command.SafeText;
 import io.mooring.cli.command.TlsOptions;
 import io.mooring.cli.command.UsageException;
@@ -12,18 +13,15 @@ import io.mooring.net.tls.ClientTls;
 import io.mooring.net.tls.TlsDiagnosis;
 import io.mooring.net.tls.TlsException;
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.HttpURLConnection;
 import java.net.MalformedURLException;
 import java.net.SocketTimeoutException;
 import java.net.URL;
-import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import javax.net.ssl.HttpsURLConnection;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Mixin;
@@ -50,7 +48,7 @@ public final class HealthCommand implements Command {
   private static final String DEFAULT_PATH = "/health";
 
   /** Long enough for a member without a leader, which takes up to 7 seconds to respond. */
-  private static final int TIMEOUT_MS = 8_000;
+  private static final Duration TIMEOUT = Duration.ofSeconds(8);
 
   @Parameters(
       arity = "0..1",
@@ -117,9 +115,14 @@ public final class HealthCommand implements Command {
         .toList();
   }
 
+  /** Prints the response body, and returns whether the member is healthy. */
   private static boolean check(URL url, @Nullable ClientTls tls, Consumer<String> out) {
     try {
-      return requestHealth(url, tls, out);
+      MemberHttp.Response response = MemberHttp.get(url.toString(), tls, TIMEOUT);
+      if (!response.text().isEmpty()) {
+        out.accept(SafeText.message(response.text().strip()));
+      }
+      return response.isOk();
     } catch (IOException | IllegalArgumentException e) {
       int port = url.getPort() < 0 ? url.getDefaultPort() : url.getPort();
       boolean shouldDiagnoseTls =
@@ -151,28 +154,5 @@ public final class HealthCommand implements Command {
     } catch (TlsException e) {
       throw UsageException.invalidFile(e.setting(), e.value(), e.problem());
     }
-  }
-
-  /** Requests the URL, prints the response body, and returns whether the member is healthy. */
-  private static boolean requestHealth(URL url, @Nullable ClientTls tls, Consumer<String> out)
-      throws IOException {
-    HttpURLConnection connection = (HttpURLConnection) url.openConnection();
-    if (tls != null) {
-      ((HttpsURLConnection) connection).setSSLSocketFactory(tls.socketFactory());
-    }
-    connection.setConnectTimeout(TIMEOUT_MS);
-    connection.setReadTimeout(TIMEOUT_MS);
-    int status = connection.getResponseCode();
-    if (status < 0) {
-      throw new IOException("the response is not HTTP");
-    }
-    boolean healthy = status == HttpURLConnection.HTTP_OK;
-    try (InputStream body = healthy ? connection.getInputStream() : connection.getErrorStream()) {
-      if (body != null) {
-        out.accept(
-            SafeText.message(new String(body.readAllBytes(), StandardCharsets.UTF_8).strip()));
-      }
-    }
-    return healthy;
   }
 }

@@ -6,7 +6,7 @@ import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
 import java.io.IOException;
-import java.net.HttpURLConnection;
+import java.time.Duration;
 import java.time.Instant;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -21,10 +21,13 @@ import org.jspecify.annotations.Nullable;
  * Reads the HTTP pages that a member serves without authentication. If the member uses {@code
  * --listen-client-http-urls}, its client endpoint serves only gRPC and has no such pages. All
  * methods block.
+ *
+ * <p>Some values come from {@code /metrics}, because neither the previous release nor etcd has a
+ * JSON route that reports them to a user without permissions.
  */
 record PublicPages(RemoteCluster cluster, String url) {
 
-  private static final int TIMEOUT_MS = 3_000;
+  private static final Duration TIMEOUT = Duration.ofSeconds(3);
 
   private static final Pattern CORRUPT_MEMBER =
       samplePattern("mooring_member_damaged\\{member=\"(\\w+)\",state=\"(\\w+)\"} 1");
@@ -77,7 +80,7 @@ record PublicPages(RemoteCluster cluster, String url) {
 
   Metrics readMetrics() {
     try {
-      String metrics = MemberHttp.readText(open("/metrics"));
+      String metrics = read("/metrics").text();
       return new Metrics(
           integrity(metrics),
           history(metrics),
@@ -128,7 +131,7 @@ record PublicPages(RemoteCluster cluster, String url) {
    */
   Build readBuild() {
     try {
-      JsonObject page = readJson("/version");
+      JsonObject page = read("/version").json();
       if (page.getValue("mooring") instanceof String release) {
         return new Build(release, text(page, "engine"));
       }
@@ -148,18 +151,18 @@ record PublicPages(RemoteCluster cluster, String url) {
    */
   @Nullable MemberState readLeaderlessState() {
     try {
-      if (!(readJson("/debug/vars").getValue("raft.status") instanceof JsonObject raft)
+      if (!(read("/debug/vars").json().getValue("raft.status") instanceof JsonObject raft)
           || !text(raft, "lead").equals("0")) {
         return null;
       }
-      String metrics = MemberHttp.readText(open("/metrics"));
+      String metrics = read("/metrics").text();
       long id = Long.parseUnsignedLong(text(raft, "id"), 16);
       return new MemberState(
           id,
           OptionalLong.empty(),
           false,
           MemberFormat.role(id, gauge(metrics, "etcd_server_is_learner") == 1, 0),
-          text(readJson("/version"), "etcdserver"),
+          text(read("/version").json(), "etcdserver"),
           Long.parseLong(text(raft, "term")),
           Long.parseLong(text(raft, "commit")),
           Long.parseLong(text(raft, "applied")),
@@ -179,7 +182,7 @@ record PublicPages(RemoteCluster cluster, String url) {
   /** Returns the read replicas and regions in {@code /debug/vars}, or none if it cannot be read. */
   Topology readTopology() {
     try {
-      JsonObject page = readJson("/debug/vars");
+      JsonObject page = read("/debug/vars").json();
       return new Topology(
           page.getJsonArray("mooring.readReplicas", new JsonArray()).stream()
               .map(replica -> new ReplicaRow((JsonObject) replica))
@@ -193,15 +196,11 @@ record PublicPages(RemoteCluster cluster, String url) {
     }
   }
 
-  private JsonObject readJson(String path) throws IOException {
-    return MemberHttp.send(open(path), null).body();
-  }
-
-  private HttpURLConnection open(String path) throws IOException {
+  private MemberHttp.Response read(String path) throws IOException {
     if (!url.startsWith("http")) {
       throw new IOException(url + " is not an HTTP URL");
     }
-    return MemberHttp.open(cluster, url + path, TIMEOUT_MS);
+    return MemberHttp.get(url + path, cluster.tls(), TIMEOUT);
   }
 
   private static String text(JsonObject page, String field) {

@@ -6,7 +6,6 @@ import io.mooring.base.StartupException;
 import io.mooring.catalogue.Namespace;
 import io.mooring.cli.command.MemberHttp;
 import io.mooring.cli.command.MemberHttp.Response;
-import io.mooring.cli.command.SafeText;
 import io.mooring.member.bootstrap.RemoteCluster;
 import io.vertx.core.json.JsonArray;
 import io.vertx.core.json.JsonObject;
@@ -23,6 +22,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Calls a member's JSON catalog API, for operations that etcd's API does not support. */
 final class CatalogueHttp {
+
+  private static final String PATH = "/catalogue/v1/";
+
+  private static final String UNSUPPORTED =
+      "the server has no catalog API: it is etcd, or its catalog is disabled";
 
   /** The timeout for requests that a member serves from its local state. */
   private static final Duration LOCAL_TIMEOUT = Duration.ofSeconds(3);
@@ -45,7 +49,7 @@ final class CatalogueHttp {
   static Optional<List<String>> fetchPrefixes(RemoteCluster cluster) {
     try {
       Response response = requestPrefixes(cluster);
-      if (response.body().getValue("prefixes") instanceof JsonArray entries) {
+      if (response.json().getValue("prefixes") instanceof JsonArray entries) {
         return Optional.of(entries.stream().map(String::valueOf).toList());
       }
       return response.status() == HttpURLConnection.HTTP_NOT_FOUND
@@ -70,7 +74,7 @@ final class CatalogueHttp {
   /** Returns whether the first endpoint that responds was started with {@code --region}. */
   static boolean hasRegion(RemoteCluster cluster) {
     try {
-      return requestPrefixes(cluster).body().containsKey("region");
+      return requestPrefixes(cluster).json().containsKey("region");
     } catch (IOException e) {
       return false; // as for etcd, or over a Unix socket
     }
@@ -78,7 +82,7 @@ final class CatalogueHttp {
 
   private static Response requestPrefixes(RemoteCluster cluster) throws IOException {
     Duration timeout = Collections.min(List.of(LOCAL_TIMEOUT, cluster.transport().timeout()));
-    return call(cluster, "prefixes", null, timeout);
+    return MemberHttp.get(cluster, PATH + "prefixes", timeout);
   }
 
   /**
@@ -98,7 +102,7 @@ final class CatalogueHttp {
     List<JsonObject> items = new ArrayList<>();
     String query = first;
     while (true) {
-      JsonObject page = callExpectingOk(cluster, route, query, null, timeout);
+      JsonObject page = call(cluster, route + query, null, timeout);
       page.getJsonArray(route).forEach(item -> items.add((JsonObject) item));
       if (!(page.getValue("nextPage") instanceof String next)) {
         return items;
@@ -114,7 +118,7 @@ final class CatalogueHttp {
       Namespace namespace,
       Map<String, String> filter,
       Duration timeout) {
-    return callExpectingOk(cluster, route, query(namespace, filter), null, timeout);
+    return call(cluster, route + query(namespace, filter), null, timeout);
   }
 
   private static String query(Namespace namespace, Map<String, String> filter) {
@@ -135,49 +139,16 @@ final class CatalogueHttp {
    *     request
    */
   static JsonObject post(RemoteCluster cluster, String route, JsonObject body, Duration timeout) {
-    return callExpectingOk(cluster, route, "", body, timeout);
-  }
-
-  private static JsonObject callExpectingOk(
-      RemoteCluster cluster,
-      String route,
-      String query,
-      @Nullable JsonObject body,
-      Duration timeout) {
-    String errorPrefix = body == null ? "" : route + ": ";
     try {
-      Response response = call(cluster, route + query, body, timeout);
-      if (response.status() != HttpURLConnection.HTTP_OK) {
-        String reason = reason(response, cluster) + response.deniedNamespace(body);
-        throw new StartupException(errorPrefix + SafeText.message(reason));
-      }
-      return response.body();
-    } catch (IOException e) {
-      String endpoints = String.join(", ", cluster.endpoints());
-      throw new StartupException(
-          errorPrefix + "no member is reachable at " + endpoints + ": " + e.getMessage());
+      return call(cluster, route, body, timeout);
+    } catch (StartupException e) {
+      throw new StartupException(route + ": " + e.getMessage());
     }
   }
 
-  private static String reason(Response rejection, RemoteCluster cluster) {
-    if (rejection.status() == HttpURLConnection.HTTP_UNAUTHORIZED
-        && cluster.authenticateRequest() == null) {
-      return "this command requires --user and a password; the catalog API does not accept client"
-          + " certificates as credentials";
-    }
-    if (rejection.body().getValue("message") instanceof String text
-        && (rejection.status() != HttpURLConnection.HTTP_NOT_FOUND
-            || text.startsWith("mooring: "))) {
-      return text.replaceFirst("^(mooring|etcdserver): ", "");
-    }
-    return "the server has no catalog API: it is etcd, or its catalog is disabled";
-  }
-
-  private static Response call(
-      RemoteCluster cluster, String route, @Nullable JsonObject body, Duration timeout)
-      throws IOException {
-    return MemberHttp.read(
-        MemberHttp.sendWithFailover(
-            cluster, "/catalogue/v1/" + route, body, timeout, skipped -> {}));
+  private static JsonObject call(
+      RemoteCluster cluster, String route, @Nullable JsonObject body, Duration timeout) {
+    return MemberHttp.call(
+        cluster, PATH + route, body, timeout, UNSUPPORTED, skipped -> {}, progress -> {});
   }
 }
