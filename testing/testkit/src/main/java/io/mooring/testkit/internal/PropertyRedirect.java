@@ -1,9 +1,28 @@
 package io.mooring.testkit.internal;
 
-import java.nio.ByteBuffer;
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-import java.util.List;
+import java.lang.classfile.Attributes;
+import java.lang.classfile.ClassFile;
+import java.lang.classfile.ClassModel;
+import java.lang.classfile.ClassTransform;
+import java.lang.classfile.CodeBuilder;
+import java.lang.classfile.CodeElement;
+import java.lang.classfile.CodeModel;
+import java.lang.classfile.MethodBuilder;
+import java.lang.classfile.MethodElement;
+import java.lang.classfile.constantpool.InvokeDynamicEntry;
+import java.lang.classfile.constantpool.LoadableConstantEntry;
+import java.lang.classfile.constantpool.MemberRefEntry;
+import java.lang.classfile.constantpool.MethodHandleEntry;
+import java.lang.classfile.constantpool.MethodRefEntry;
+import java.lang.classfile.constantpool.PoolEntry;
+import java.lang.classfile.instruction.InvokeDynamicInstruction;
+import java.lang.classfile.instruction.InvokeInstruction;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.ConstantDesc;
+import java.lang.constant.DirectMethodHandleDesc;
+import java.lang.constant.MethodHandleDesc;
+import java.util.Map;
+import java.util.Set;
 
 /**
  * Rewrites a class file to use the server's private copy of the system properties.
@@ -11,117 +30,87 @@ import java.util.List;
  * <p>System properties are JVM-wide, so a class loader alone cannot isolate the test's {@code
  * io.netty.*} and {@code vertx.*} properties from those of the server's Netty and Vert.x, in either
  * direction. Each of the few static JDK methods that access properties has a counterpart in {@link
- * #TARGET}. The rewrite appends the name of {@code TARGET} to the constant pool and redirects the
- * method references to it. No instructions change, so no bytecode library is needed. See JVMS §4.4
- * for the format.
+ * #TARGET}, to which calls and method references are redirected.
  */
 final class PropertyRedirect {
 
   /** The class that contains the replacement methods. */
   static final String TARGET = "io.mooring.testkit.internal.server.PrivateProperties";
 
-  private static final List<Method> REDIRECTED =
-      List.of(
-          new Method("java/lang/System", "getProperty"),
-          new Method("java/lang/System", "getProperties"),
-          new Method("java/lang/System", "setProperty"),
-          new Method("java/lang/System", "clearProperty"),
-          new Method("java/lang/Boolean", "getBoolean"),
-          new Method("java/lang/Integer", "getInteger"),
-          new Method("java/lang/Long", "getLong"));
+  private static final ClassDesc TARGET_CLASS = ClassDesc.of(TARGET);
 
-  private static final int POOL_COUNT_OFFSET = 8;
-  private static final byte UTF8 = 1;
-  private static final byte LONG = 5;
-  private static final byte DOUBLE = 6;
-  private static final byte CLASS = 7;
-  private static final byte METHOD_REF = 10;
+  /** The names of the redirected methods, by the internal name of their class. */
+  private static final Map<String, Set<String>> REDIRECTED =
+      Map.of(
+          "java/lang/System",
+          Set.of("getProperty", "getProperties", "setProperty", "clearProperty"),
+          "java/lang/Boolean",
+          Set.of("getBoolean"),
+          "java/lang/Integer",
+          Set.of("getInteger"),
+          "java/lang/Long",
+          Set.of("getLong"));
 
-  private record Method(String owner, String name) {}
+  /**
+   * Generating stack maps requires the hierarchy of the server's classes, some of which are
+   * optional and missing. No types change, so each method keeps its original stack map instead.
+   */
+  private static final ClassFile CLASS_FILE =
+      ClassFile.of(ClassFile.StackMapsOption.DROP_STACK_MAPS);
 
-  private final ByteBuffer file;
+  private PropertyRedirect() {}
 
-  /** The offset of each constant pool entry, or 0 for unused indexes. */
-  private final int[] offsets;
-
-  private final int poolEnd;
-
-  private PropertyRedirect(byte[] classFile) {
-    file = ByteBuffer.wrap(classFile);
-    offsets = new int[file.getChar(POOL_COUNT_OFFSET)];
-    int at = POOL_COUNT_OFFSET + 2;
-    int index = 1;
-    while (index < offsets.length) {
-      offsets[index] = at;
-      byte tag = file.get(at);
-      index += tag == LONG || tag == DOUBLE ? 2 : 1;
-      at += entryBytes(at);
-    }
-    poolEnd = at;
-  }
-
-  /** Returns the rewritten class file. May modify the given array. */
+  /** Returns the rewritten class file, or the given one if it accesses no properties. */
   static byte[] apply(byte[] classFile) {
-    return new PropertyRedirect(classFile).rewrite();
-  }
-
-  private byte[] rewrite() {
-    int nameIndex = offsets.length;
-    int classIndex = nameIndex + 1;
-    boolean changed = false;
-    for (int at : offsets) {
-      if (at != 0 && file.get(at) == METHOD_REF && isRedirected(at)) {
-        file.putChar(at + 1, (char) classIndex);
-        changed = true;
+    ClassModel model = CLASS_FILE.parse(classFile);
+    for (PoolEntry entry : model.constantPool()) {
+      if (entry instanceof MethodRefEntry method && isRedirected(method)) {
+        return CLASS_FILE.transformClass(
+            model, ClassTransform.transformingMethods(PropertyRedirect::rewriteMethod));
       }
     }
-    byte[] old = file.array();
-    if (!changed) {
-      return old;
-    }
-    byte[] name = TARGET.replace('.', '/').getBytes(StandardCharsets.US_ASCII);
-    return ByteBuffer.wrap(Arrays.copyOf(old, old.length + 3 + name.length + 3))
-        .putChar(POOL_COUNT_OFFSET, (char) (classIndex + 1))
-        .position(poolEnd)
-        .put(UTF8)
-        .putChar((char) name.length)
-        .put(name)
-        .put(CLASS)
-        .putChar((char) nameIndex)
-        .put(old, poolEnd, old.length - poolEnd)
-        .array();
+    return classFile;
   }
 
-  private boolean isRedirected(int methodRef) {
-    int owner = referencedEntryOffset(referencedEntryOffset(methodRef + 1) + 1);
-    int name = referencedEntryOffset(referencedEntryOffset(methodRef + 3) + 1);
-    for (Method method : REDIRECTED) {
-      if (utf8Equals(owner, method.owner) && utf8Equals(name, method.name)) {
-        return true;
+  private static void rewriteMethod(MethodBuilder method, MethodElement element) {
+    if (element instanceof CodeModel original) {
+      method.withCode(code -> {
+        original.forEach(instruction -> rewriteInstruction(code, instruction));
+        original.findAttribute(Attributes.stackMapTable()).ifPresent(code::with);
+      });
+    } else {
+      method.with(element);
+    }
+  }
+
+  private static void rewriteInstruction(CodeBuilder code, CodeElement element) {
+    switch (element) {
+      case InvokeInstruction call when isRedirected(call.method()) ->
+          code.invokestatic(TARGET_CLASS, call.name().stringValue(), call.typeSymbol());
+      case InvokeDynamicInstruction call -> {
+        InvokeDynamicEntry site = call.invokedynamic();
+        ConstantDesc[] arguments =
+            site.bootstrap().arguments().stream()
+                .map(PropertyRedirect::redirect)
+                .toArray(ConstantDesc[]::new);
+        code.invokedynamic(site.asSymbol().withArgs(arguments));
       }
+      default -> code.with(element);
     }
-    return false;
   }
 
-  /** Reads the constant pool index at {@code at}, and returns the offset of that entry. */
-  private int referencedEntryOffset(int at) {
-    return offsets[file.getChar(at)];
+  /** Redirects a method reference, such as {@code System::getProperty}. */
+  private static ConstantDesc redirect(LoadableConstantEntry argument) {
+    if (argument instanceof MethodHandleEntry entry && isRedirected(entry.reference())) {
+      DirectMethodHandleDesc handle = entry.asSymbol();
+      return MethodHandleDesc.ofMethod(
+          handle.kind(), TARGET_CLASS, handle.methodName(), handle.invocationType());
+    }
+    return argument.constantValue();
   }
 
-  private boolean utf8Equals(int utf8, String text) {
-    int length = file.getChar(utf8 + 1);
-    return length == text.length()
-        && text.equals(new String(file.array(), utf8 + 3, length, StandardCharsets.ISO_8859_1));
-  }
-
-  private int entryBytes(int at) {
-    return switch (file.get(at)) {
-      case UTF8 -> 3 + file.getChar(at + 1);
-      case CLASS, 8, 16, 19, 20 -> 3; // String, MethodType, Module, Package
-      case 15 -> 4; // MethodHandle
-      case 3, 4, 9, METHOD_REF, 11, 12, 17, 18 -> 5; // Integer, Float, references, Dynamic
-      case LONG, DOUBLE -> 9;
-      default -> throw new ClassFormatError("unknown tag in the constant pool: " + file.get(at));
-    };
+  private static boolean isRedirected(MemberRefEntry method) {
+    Set<String> names = REDIRECTED.get(method.owner().asInternalName());
+    return names != null && names.contains(method.name().stringValue());
   }
 }
