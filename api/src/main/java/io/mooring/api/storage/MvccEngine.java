@@ -69,6 +69,18 @@ public interface MvccEngine extends AutoCloseable {
   boolean maintain();
 
   /**
+   * Returns whether {@link #maintain} has work to do. A member asks on the apply thread after a
+   * commit, to avoid waking that thread for nothing, so this must be cheap. An engine that returns
+   * false must announce work that arises before the next commit with {@link EngineListener#wrote}.
+   * While compacted history remains to be reclaimed, a member calls {@code maintain} regardless.
+   *
+   * @return true by default, so that maintenance follows every commit
+   */
+  default boolean needsMaintenance() {
+    return true;
+  }
+
+  /**
    * Returns whether single-key reads currently wait for the disk often. If so, a member reads keys
    * on many threads in parallel, both to serve gets and to prefetch for upcoming batches. May be
    * called on any thread. Never blocks, and must be cheap.

@@ -252,7 +252,11 @@ public final class ApplyDriver implements Applier {
    * even if no other commit follows. Any thread.
    */
   public void onEngineFlushed() {
-    loop.execute(() -> runGuardedStep(this::scheduleMaintenance));
+    loop.execute(() -> {
+      if (!maintenanceScheduled) {
+        runGuardedStep(this::maintain);
+      }
+    });
   }
 
   /**
@@ -554,7 +558,10 @@ public final class ApplyDriver implements Applier {
     Check.that(state.revision() == machine.revision(), "engine and machine differ (M11)");
     publish(unlisted);
     releaseCompactionWaiters(engine.reclaimedRevision());
-    scheduleMaintenance();
+    // Most commits leave nothing to maintain, and the timer would cost a second wakeup.
+    if (!maintenanceScheduled && (hasUnreclaimedHistory() || engine.needsMaintenance())) {
+      scheduleMaintenance();
+    }
   }
 
   private void publish(@Nullable KeyRange unlisted) {
@@ -623,11 +630,15 @@ public final class ApplyDriver implements Applier {
     reclaimRetry.cancel();
     if (hasMoreWork) {
       scheduleMaintenance();
-    } else if (view.compactRevision() > Math.max(1, engine.reclaimedRevision())) {
+    } else if (hasUnreclaimedHistory()) {
       // Poll, because nothing signals that a pin or snapshot was released, and a full store gets no
       // more commits.
       reclaimRetry = loop.timer(RECLAIM_RETRY_NS, () -> runGuardedStep(this::scheduleMaintenance));
     }
+  }
+
+  private boolean hasUnreclaimedHistory() {
+    return view.compactRevision() > Math.max(1, engine.reclaimedRevision());
   }
 
   /** Runs a step unless the driver has stopped. An exception stops the driver and the member. */

@@ -305,22 +305,52 @@ class ApplyDriverTest {
 
   @Test
   void writtenBuffersAreFreedWithoutAnotherCommit() {
-    AtomicInteger asked = new AtomicInteger();
+    AtomicInteger slices = countMaintenanceSlices(/* alwaysNeeded= */ false);
+    fixture.scheduler.advance(1_000_000_000);
+    assertThat(slices).hasValue(0);
+    fixture.driver.onEngineFlushed();
+    fixture.scheduler.runReady();
+    assertThat(slices).hasValue(1);
+  }
+
+  @Test
+  void aCommitThatLeavesNoWorkSchedulesNoMaintenance() {
+    AtomicInteger slices = countMaintenanceSlices(/* alwaysNeeded= */ false);
+    fixture.add(put("a", "1"));
+    fixture.run();
+    fixture.scheduler.advance(1_000_000_000);
+    assertThat(fixture.driver.view().revision()).isEqualTo(2);
+    assertThat(slices).hasValue(0);
+  }
+
+  @Test
+  void anEngineThatNeedsMaintenanceGetsOneSliceForABurstOfCommits() {
+    AtomicInteger slices = countMaintenanceSlices(/* alwaysNeeded= */ true);
+    for (String value : List.of("1", "2", "3")) {
+      fixture.add(put("a", value));
+      fixture.run();
+    }
+    fixture.driver.onEngineFlushed();
+    fixture.scheduler.advance(1_000_000_000);
+    assertThat(slices).hasValue(1);
+  }
+
+  /** Replaces the driver with one whose engine counts the calls to {@code maintain}. */
+  private AtomicInteger countMaintenanceSlices(boolean alwaysNeeded) {
+    AtomicInteger slices = new AtomicInteger();
     Class<?>[] engine = {MvccEngine.class};
     Object counting =
         Proxy.newProxyInstance(
             getClass().getClassLoader(),
             engine,
             (self, method, arguments) -> {
-              asked.addAndGet(method.getName().equals("maintain") ? 1 : 0);
-              return method.invoke(fixture.engine, arguments);
+              slices.addAndGet(method.getName().equals("maintain") ? 1 : 0);
+              return alwaysNeeded && method.getName().equals("needsMaintenance")
+                  ? Boolean.TRUE
+                  : method.invoke(fixture.engine, arguments);
             });
-    ApplyDriver driver = fixture.newDriver((MvccEngine) counting);
-    fixture.scheduler.advance(1_000_000_000);
-    assertThat(asked).hasValue(0);
-    driver.onEngineFlushed();
-    fixture.scheduler.advance(1_000_000_000);
-    assertThat(asked).hasPositiveValue();
+    fixture.driver = fixture.newDriver((MvccEngine) counting);
+    return slices;
   }
 
   @Test

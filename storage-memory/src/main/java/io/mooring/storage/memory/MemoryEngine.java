@@ -302,6 +302,11 @@ final class MemoryEngine implements MvccEngine {
   }
 
   @Override
+  public boolean needsMaintenance() {
+    return reclaimer.hasWork(root);
+  }
+
+  @Override
   public long reclaimedRevision() {
     return reclaimer.reclaimedRevision();
   }

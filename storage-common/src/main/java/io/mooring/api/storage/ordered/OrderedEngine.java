@@ -350,6 +350,15 @@ public final class OrderedEngine implements MvccEngine {
     return trimmer.hasWork() || heap.counts().hasWork(heap.state());
   }
 
+  @Override
+  public boolean needsMaintenance() {
+    return trimmer.hasWork() || isCheckpointDue() || heap.counts().hasWork(heap.state());
+  }
+
+  private boolean isCheckpointDue() {
+    return committedChanges - heap.checkpoints().newestChanges() >= changesPerCheckpoint;
+  }
+
   /**
    * Advances the {@link KeyCounts} by one small step or, if they are complete, adds a checkpoint
    * when one is due.
@@ -359,7 +368,7 @@ public final class OrderedEngine implements MvccEngine {
       try (Snapshot snapshot = snapshot()) {
         heap = heap.with(heap.counts().advance(snapshot));
       }
-    } else if (committedChanges - heap.checkpoints().newestChanges() >= changesPerCheckpoint) {
+    } else if (isCheckpointDue()) {
       var newest = new CountCheckpoints.Checkpoint(lastChangeMain, committedChanges, heap.counts());
       heap = heap.with(heap.checkpoints().with(newest, heap.state().compactRevision()));
     }

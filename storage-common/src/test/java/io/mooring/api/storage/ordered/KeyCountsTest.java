@@ -52,6 +52,25 @@ class KeyCountsTest {
   }
 
   @Test
+  void maintenanceIsNeededUntilTheCountsAreComplete() {
+    try (MvccEngine engine = new HeapHarness(HeapHarness.tiny(), false).open(config())) {
+      WriteBatch batch = engine.begin();
+      for (int i = 0; i < 100; i++) {
+        batch.put(new Revision(2, i), key(i), 2, 1, 0, new byte[1]);
+      }
+      batch.commit(1, 1, 2, -1);
+      engine.sync();
+
+      assertThat(engine.needsMaintenance()).isTrue();
+      while (engine.maintain()) {
+        assertThat(engine.needsMaintenance()).isTrue();
+      }
+      engine.maintain(); // adds a checkpoint
+      assertThat(engine.needsMaintenance()).isFalse();
+    }
+  }
+
+  @Test
   void aStepDividesAGrownPartSeveralTimes() {
     assertThat(stepsToCount(40_000, 10)).isBetween(9, 11);
   }
