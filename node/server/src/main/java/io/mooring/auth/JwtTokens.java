@@ -84,10 +84,18 @@ public final class JwtTokens implements Tokens {
 
   @Override
   public @Nullable Caller verify(String token, View view) {
-    VerifiedToken signed = cached(SimpleTokens.digest(token));
-    return signed != null && isWithinValidityPeriod(signed) && !isOutdated(signed.caller, view)
-        ? signed.caller
-        : null;
+    return verifier(token).verify(view);
+  }
+
+  @Override
+  public Verifier verifier(String token) {
+    ByteString digest = SimpleTokens.digest(token);
+    return view -> {
+      VerifiedToken signed = cached(digest);
+      return signed != null && isWithinValidityPeriod(signed) && !isOutdated(signed.caller, view)
+          ? signed.caller
+          : null;
+    };
   }
 
   @Override

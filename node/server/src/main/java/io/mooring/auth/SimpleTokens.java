@@ -104,13 +104,23 @@ public final class SimpleTokens implements Tokens {
 
   @Override
   public @Nullable Caller verify(String token, View view) {
+    return verifier(token).verify(view);
+  }
+
+  @Override
+  public Verifier verifier(String token) {
     int dot = token.indexOf('.');
     if (dot != SECRET_LETTERS) {
-      return null;
+      return view -> null;
     }
     ByteString digest = digest(token.substring(0, dot));
+    String index = token.substring(dot + 1);
+    return view -> verifySession(digest, index, view);
+  }
+
+  private @Nullable Caller verifySession(ByteString digest, String index, View view) {
     Session session = sessions.get(digest);
-    if (session == null || !token.substring(dot + 1).equals(session.index)) {
+    if (session == null || !index.equals(session.index)) {
       return null;
     }
     long now = nowNs.getAsLong();

@@ -22,6 +22,21 @@ public interface Tokens {
    */
   @Nullable Caller verify(String token, View view);
 
+  /** Does the same as {@link Tokens#verify} for one token, on every call. */
+  @FunctionalInterface
+  interface Verifier {
+    @Nullable Caller verify(View view);
+  }
+
+  /**
+   * Returns a verifier for a token that is checked repeatedly, such as for each message of a
+   * stream. It may keep the token's hash, but never a result, so expiry and revocation take effect
+   * immediately.
+   */
+  default Verifier verifier(String token) {
+    return view -> verify(token, view);
+  }
+
   /**
    * Resolves a token that {@link #verify} did not accept. This is the slow path: another member may
    * have only just issued the token, or its signature may not have been verified yet.

@@ -130,6 +130,25 @@ class SimpleTokensTest {
   }
 
   @Test
+  @Covers("X11")
+  void aStreamsVerifierSeesExpiryRevocationAndTheCurrentRevision() {
+    Tokens.Verifier ofAlice = tokens.verifier(issue("alice"));
+    Tokens.Verifier ofRoot = tokens.verifier(issue("root"));
+    for (int i = 0; i < 3; i++) {
+      nowNs.addAndGet(TTL_NS / 2);
+      accounts.add("user" + i, "");
+      View view = accounts.view();
+      assertThat(ofAlice.verify(view)).isEqualTo(new Caller("alice", view.auth().revision()));
+      assertThat(ofRoot.verify(view)).isNotNull();
+    }
+
+    accounts.changePassword("alice", "$2a$05$");
+    assertThat(ofAlice.verify(accounts.view())).isNull();
+    nowNs.addAndGet(TTL_NS + 1);
+    assertThat(ofRoot.verify(accounts.view())).isNull();
+  }
+
+  @Test
   void aTokenIsNotIssuedForAPasswordThatWasChangedMeanwhile() {
     View checked = accounts.view();
     accounts.changePassword("alice", "$2a$05$");

@@ -322,7 +322,7 @@ public final class AccessControl {
     }
     String token = credentials.token();
     if (token != null) {
-      Caller caller = tokens.verify(token, view);
+      Caller caller = context.tokenVerifier(tokens).verify(view);
       return caller != null
           ? Future.succeededFuture(caller)
           : tokens

@@ -1,7 +1,9 @@
 package io.mooring.service.call;
 
 import io.mooring.api.internalpb.Command;
+import io.mooring.auth.Tokens;
 import io.mooring.base.Budget.Priority;
+import io.mooring.base.Check;
 import io.mooring.eventloop.ClientIdentity;
 import io.mooring.eventloop.Loop;
 import org.jspecify.annotations.Nullable;
@@ -19,6 +21,7 @@ public sealed class CallContext {
   private volatile boolean abandoned;
   private boolean tentative;
   private @Nullable CallOrigin origin;
+  private Tokens.@Nullable Verifier tokenVerifier;
   private Command.Purpose removalPurpose = Command.Purpose.DEREGISTRATION;
 
   /** Creates the context for a new call. */
@@ -46,6 +49,16 @@ public sealed class CallContext {
   /** Returns the client's credentials, which are not yet verified. */
   public final Credentials credentials() {
     return credentials;
+  }
+
+  /** Returns the verifier for the token in {@link #credentials}, which is hashed once per call. */
+  final Tokens.Verifier tokenVerifier(Tokens tokens) {
+    Tokens.Verifier verifier = tokenVerifier;
+    if (verifier == null) {
+      verifier = tokens.verifier(Check.present(credentials.token(), "the call has no token"));
+      tokenVerifier = verifier;
+    }
+    return verifier;
   }
 
   /**
