@@ -71,10 +71,12 @@ final class Delegations {
     }
     for (Session session : sessions) {
       if (session.id == id) {
-        session.lastReportNs = nowNs;
         // A delayed copy of an earlier report could release a lease that was claimed again since.
+        // Nor is a repetition a sign of life: a delegate that receives no acknowledgments repeats
+        // one report forever, and never sends its releases.
         if (report.getSequence() > session.sequence) {
           session.sequence = report.getSequence();
+          session.lastReportNs = nowNs;
           extendRenewed(processId, report, nowNs);
           updateClaims(session, report);
         }

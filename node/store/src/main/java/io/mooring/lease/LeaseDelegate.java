@@ -116,6 +116,9 @@ public final class LeaseDelegate extends Periodic {
     final List<Entry> renewed = new ArrayList<>();
     final List<Entry> released = new ArrayList<>();
     long renewals;
+
+    /** When it was first sent. Its window starts then, because the leader ignores repetitions. */
+    long firstSentNs;
   }
 
   private final Loop loop;
@@ -423,13 +426,13 @@ public final class LeaseDelegate extends Periodic {
       }
       if (unacknowledged == null) {
         unacknowledged = id == 0 ? new Report() : takeReport();
+        unacknowledged.firstSentNs = clock.nowNs();
         sequence++;
       }
       Report report = unacknowledged;
       boolean hasBacklog = !toReport.isEmpty();
-      long sentNs = clock.nowNs();
-      reportedNs = sentNs;
-      send(status.leaderId(), encode(report, sentNs))
+      reportedNs = clock.nowNs();
+      send(status.leaderId(), encode(report, reportedNs))
           .onComplete(response -> {
             if (response.failed()) {
               done.complete();
@@ -437,7 +440,7 @@ public final class LeaseDelegate extends Periodic {
               replace(); // the leader has stopped waiting for these leases, or delegates none
               done.complete();
             } else {
-              onAcknowledged(response.result(), report, sentNs);
+              onAcknowledged(response.result(), report);
               if (!toReport.isEmpty() && (hasBacklog || entries.isEmpty())) {
                 report(done);
               } else {
@@ -494,7 +497,7 @@ public final class LeaseDelegate extends Periodic {
       return message.build();
     }
 
-    private void onAcknowledged(long sessionId, Report report, long sentNs) {
+    private void onAcknowledged(long sessionId, Report report) {
       id = sessionId;
       unacknowledged = null;
       for (Entry entry : report.claimed) {
@@ -502,7 +505,7 @@ public final class LeaseDelegate extends Periodic {
           entry.state = State.DELEGATED;
         }
       }
-      acknowledgedNs = sentNs;
+      acknowledgedNs = report.firstSentNs;
       moveWindow();
     }
 
