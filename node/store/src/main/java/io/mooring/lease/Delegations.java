@@ -101,6 +101,9 @@ final class Delegations {
         queue.extend(slot, deadlineNs);
         queue.ensureDueBy(slot, guard.nextCheckNs(slot));
         extended.add(slot);
+      } else {
+        // The later deadline may be compensation for a pause, which further pauses can shorten.
+        queue.extend(slot, queue.deadlineNs(slot));
       }
     }
     guard.onRenewedThrough(processId, extended.toIntArray());
