@@ -98,6 +98,8 @@ final class Delegations {
       long deadlineNs = renewedNs + Lessor.secondsToNanos(queue.ttlSeconds(slot));
       if (deadlineNs - queue.deadlineNs(slot) > 0) {
         guard.onReportedRenewal(slot, renewedNs, nowNs);
+        queue.setFlag(slot, Lessor.RENEWED, true);
+        queue.setFlag(slot, Lessor.INHERITED, false);
         queue.extend(slot, deadlineNs);
         queue.ensureDueBy(slot, guard.nextCheckNs(slot));
         extended.add(slot);
