@@ -180,8 +180,9 @@ public final class LeaseDelegate extends Periodic {
     if (current == null || entry == null || entry.state != State.DELEGATED) {
       return 0;
     }
+    long windowEndNs = current.windowEndNs; // first, so that it had opened by nowNs
     long nowNs = clock.nowNs();
-    if (current.windowEndNs - nowNs <= 0 || entry.lapsesAtNs() - nowNs <= 0 || hasChanged(entry)) {
+    if (windowEndNs - nowNs <= 0 || entry.lapsesAtNs() - nowNs <= 0 || hasChanged(entry)) {
       return 0;
     }
     entry.markRenewed(nowNs);

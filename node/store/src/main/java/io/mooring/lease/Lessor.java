@@ -260,7 +260,9 @@ final class Lessor {
    */
   void onGranted(@Nullable Lease current) {
     if (term != 0 && current != null && queue.find(current) == DeadlineQueue.NOT_FOUND) {
-      add(current, 0);
+      // During a load, this may be a late delta from the previous term, whose delegates may still
+      // renew the lease.
+      add(current, isLoading() ? timing.promotionExtensionNs() : 0);
     }
   }
 
