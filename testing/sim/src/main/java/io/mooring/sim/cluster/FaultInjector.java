@@ -361,6 +361,30 @@ final class FaultInjector {
     }
   }
 
+  /** Sometimes kills or pauses a process before it can report a renewal that it has served. */
+  void onLocalRenewal(Incarnation incarnation) {
+    if (stopped) {
+      return;
+    }
+    SimulatedMember member = incarnation.member;
+    int choice = random.nextInt(150);
+    if (choice < 3 && world.settings.crashes()) {
+      loop.execute(() -> {
+        if (!stopped && member.incarnation() == incarnation) {
+          world.count("crash after a local renewal");
+          crash(member);
+        }
+      });
+    } else if (choice == 3 && world.settings.pauses()) {
+      world.countFault("pause");
+      world.count("pause after a local renewal");
+      world.trace.recordEvent("member %d pauses after a local renewal", member.id);
+      incarnation.pause(
+          random.nextBoolean() ? incarnation.backgroundLoop : null,
+          random.nextLong(5 * Settings.SECOND));
+    }
+  }
+
   /**
    * Schedules one {@link LaggingDelete} for a member with a small heap that has started serving.
    * The member is made to lag, and is sent a delete that it must reject.

@@ -102,7 +102,7 @@ final class Incarnation {
   private final SimLoop deleteLoop;
   private final SimLoop transferLoop;
   private final SimLoop verifyLoop;
-  private final SimLoop backgroundLoop;
+  final SimLoop backgroundLoop;
   private final SimLoop readerLoop;
   private final SimLoop engineLoop;
   private boolean engineFails;
@@ -192,6 +192,7 @@ final class Incarnation {
     tasks = store.buildTasks(backgroundLoop, null, () -> world.operator.onRemovalDetected(this));
     leaseExpiry = tasks.leases();
     enableGuard();
+    tasks.enableDelegation(new SimulatedInstances.Classifier(), peers);
     createServices(peers);
 
     tasks.start();
@@ -232,7 +233,7 @@ final class Incarnation {
     LeaseTiming leaseTiming =
         ConfigBuilder.from(LeaseTiming.of(Settings.SECOND))
             .with(LeaseTiming::maxCheckpointIntervalNs, 3 * Settings.SECOND)
-            .with(LeaseTiming::minCheckpointTtlSeconds, 3) // simulated leases are short
+            .with(LeaseTiming::minCheckpointTtlSeconds, world.minCheckpointTtlSeconds)
             .build();
     int largeDeleteKeys = member.random.nextInt(3) == 0 ? 2 : 1;
     return new StoreConfig(
@@ -589,6 +590,7 @@ final class Incarnation {
     if (region != null) {
       region.ping(); // announces the shutdown
     }
+    var _ = tasks.delegate().releaseAll(caller);
     tasks.stop();
     Future<?> stopped =
         store

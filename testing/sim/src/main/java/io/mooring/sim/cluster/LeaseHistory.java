@@ -19,6 +19,7 @@ import io.mooring.service.call.ReplyStream;
 import io.vertx.core.Promise;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -35,8 +36,12 @@ final class LeaseHistory {
   private final List<GrantedLease> leases = new ArrayList<>();
   private long nextId = 1_000;
 
-  /** A grant or renewal that received a response. */
-  private record Renewal(long sentNs, long ttlSeconds) {}
+  /**
+   * A grant or renewal that received a response.
+   *
+   * @param isLocal whether a delegate served it without asking the leader
+   */
+  private record Renewal(long sentNs, long ttlSeconds, boolean isLocal) {}
 
   LeaseHistory(World world) {
     this.world = world;
@@ -61,7 +66,7 @@ final class LeaseHistory {
           if (response.ok()) {
             GrantedLease lease = new GrantedLease(request.getID());
             leases.add(lease);
-            lease.recordRenewal(sentNs, response.get().getTTL());
+            lease.recordRenewal(new Renewal(sentNs, response.get().getTTL(), false));
             granted.accept(lease);
           }
         });
@@ -116,12 +121,14 @@ final class LeaseHistory {
 
     final long id;
     private final List<Renewal> renewals = new ArrayList<>();
+    private final LocalRenewalCheck localRenewals;
     private long guaranteedUntilNs;
     private int attached;
     private boolean revoked;
 
     private GrantedLease(long id) {
       this.id = id;
+      this.localRenewals = new LocalRenewalCheck(world, id);
     }
 
     /** Returns when the lease expired or was revoked, or null if it still exists. */
@@ -134,7 +141,22 @@ final class LeaseHistory {
       return renewals.size() > 1 ? renewals.getLast().sentNs : 0;
     }
 
+    /** Returns whether the last acknowledged renewal was served by a delegate. */
+    boolean wasRenewedLocally() {
+      return renewals.getLast().isLocal;
+    }
+
+    /** Returns the key with which this lease would own a lock. */
+    String lockKey() {
+      return "lock/" + Long.toHexString(id);
+    }
+
     void attach(String key) {
+      attach(world.anyServer(), key, () -> {});
+    }
+
+    /** Attaches a key, and calls {@code done} regardless of the outcome. */
+    void attach(SimulatedMember through, String key, Runnable done) {
       PutRequest request =
           PutRequest.newBuilder()
               .setKey(ByteString.copyFromUtf8(key))
@@ -142,14 +164,23 @@ final class LeaseHistory {
               .setLease(id)
               .build();
       world.transport.call(
-          world.anyServer(),
-          (incarnation, context) -> incarnation.kv.put(context, request),
+          through,
+          (incarnation, context) ->
+              incarnation
+                  .kv
+                  .put(context, request)
+                  .onSuccess(reply -> {
+                    if (!localRenewals.isRegistration(key)) {
+                      localRenewals.onRuledOut(incarnation);
+                    }
+                  }),
           PutResponse.parser(),
-          response -> {});
+          response -> done.run());
     }
 
     void renew(SimulatedMember member) {
       long sentNs = world.nowNs();
+      AtomicBoolean isLocal = new AtomicBoolean();
       world.transport.call(
           member,
           (incarnation, context) -> {
@@ -158,23 +189,47 @@ final class LeaseHistory {
                 .leaseService
                 .keepAlive(context, reply)
                 .onRequest(LeaseKeepAliveRequest.newBuilder().setID(id).build());
-            return reply.promise.future();
+            isLocal.set(reply.promise.future().succeeded()); // the leader takes at least one task
+            if (isLocal.get()) {
+              onLocalRenewal(incarnation);
+            }
+            return reply.promise.future().onSuccess(done -> localRenewals.onRenewed(incarnation));
           },
           LeaseKeepAliveResponse.parser(),
           response -> {
             if (response.ok() && response.get().getTTL() > 0) {
-              recordRenewal(sentNs, response.get().getTTL());
+              recordRenewal(new Renewal(sentNs, response.get().getTTL(), isLocal.get()));
             }
           });
     }
 
+    private void onLocalRenewal(Incarnation process) {
+      SimulatedMember member = process.member;
+      world.trace.recordDetail("member %d renews lease %d itself", member.id, id);
+      boolean leads = process.raft.status().leaderId() == member.id;
+      world.count(
+          "local renewal on a " + (member.isReplica() ? "replica" : leads ? "leader" : "follower"));
+      if (process.flaw == Flaw.NONE) {
+        localRenewals.check(process);
+      }
+      world.injector.onLocalRenewal(process);
+    }
+
     /** Revokes the lease, and calls {@code done} regardless of the outcome. */
     void revoke(Runnable done) {
+      revoke(world.anyServer(), done);
+    }
+
+    void revoke(SimulatedMember through, Runnable done) {
       revoked = true;
       LeaseRevokeRequest request = LeaseRevokeRequest.newBuilder().setID(id).build();
       world.transport.call(
-          world.anyServer(),
-          (incarnation, context) -> incarnation.leaseService.revoke(context, request),
+          through,
+          (incarnation, context) ->
+              incarnation
+                  .leaseService
+                  .revoke(context, request)
+                  .onSuccess(reply -> localRenewals.onRuledOut(incarnation)),
           LeaseRevokeResponse.parser(),
           response -> done.run());
     }
@@ -186,8 +241,7 @@ final class LeaseHistory {
       }
     }
 
-    private void recordRenewal(long sentNs, long ttlSeconds) {
-      Renewal renewal = new Renewal(sentNs, ttlSeconds);
+    private void recordRenewal(Renewal renewal) {
       renewals.add(renewal);
       guaranteedUntilNs = Math.max(guaranteedUntilNs, guaranteedUntilNs(renewal));
       checkReplicatedTtl();
@@ -213,7 +267,10 @@ final class LeaseHistory {
 
     private void checkEnd(Renewal renewal, long endedNs) {
       long livedNs = endedNs - renewal.sentNs;
-      that(livedNs >= 0, () -> "P20 lease " + id + " was renewed after its end: " + renewal);
+      // A local renewal may be stale, within the limits that LocalRenewalCheck enforces.
+      that(
+          livedNs >= 0 || renewal.isLocal,
+          () -> "P20 lease " + id + " was renewed after its end: " + renewal);
       that(
           revoked || endedNs >= guaranteedUntilNs(renewal),
           () -> "P18 lease " + id + " lived " + livedNs + " ns after " + renewal);

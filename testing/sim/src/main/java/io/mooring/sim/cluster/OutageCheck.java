@@ -92,7 +92,7 @@ final class OutageCheck {
 
   private void renewRegularly() {
     Instance lockHolder = instances.get(0);
-    String lock = "lock/" + Long.toHexString(lockHolder.lease.id);
+    String lock = lockHolder.lease.lockKey();
     lockHolder.lease.attach(lock);
     for (int i = 0; i < 3; i++) {
       instances.subList(0, INSTANCES - 1).forEach(this::renew);

@@ -98,6 +98,12 @@ final class RenewalInvariants {
       return; // a different command, or an expiry that will be ignored (L5)
     }
     for (long id : expiry.getIdsList()) {
+      long earlyNs = world.leases.earliestEndNs(id) - world.nowNs();
+      that(
+          earlyNs <= 0,
+          () ->
+              "P18 %s expires lease %s %s ms before its last answered renewal allows"
+                  .formatted(leader.member, id, earlyNs / Settings.MS));
       that(
           world.invariants.isConfirmed(leader, entry.term(), 0, world.leases.earliestEndNs(id), 0),
           () -> "R13 " + leader.member + " expires lease " + id + " without a quorum");

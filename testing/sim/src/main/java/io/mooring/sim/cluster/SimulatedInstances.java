@@ -48,6 +48,9 @@ final class SimulatedInstances {
   static final class Classifier implements KeyClassifier {
     @Override
     public Kind classify(Snapshot store, ByteString key) {
+      if (key.startsWith(KeySpace.bytes(HeartbeatClients.PREFIX))) {
+        return Kind.INSTANCE;
+      }
       return key.startsWith(KeySpace.bytes(RELAYED_PREFIX)) ? Kind.RELAYED_LEASE : Kind.LEASE;
     }
 

@@ -176,15 +176,7 @@ final class SimulatedPeers implements Peers, LeaderClient {
 
   @Override
   public Future<Long> report(Loop loop, long leaderId, DelegateReport report, long timeoutNs) {
-    return world.network.call(
-        member,
-        loop,
-        leaderId,
-        timeoutNs,
-        leader ->
-            leader.serving && LeaderRouter.isLeader(leader.raft, leaderId)
-                ? leader.leaseExpiry.renewals().report(leader.peerLoop, member.id, report)
-                : Future.failedFuture(EtcdError.NOT_LEADER.exception()));
+    return world.reports.send(member, loop, leaderId, report, timeoutNs);
   }
 
   @Override

@@ -166,6 +166,7 @@ final class SimulationRun {
     world.longLeaseHolder.start();
     world.steadyLeaseHolder.start();
     world.registry.start();
+    world.heartbeats.start();
     world.permissions.start();
     world.operator.start();
     world.injector.start();
@@ -198,6 +199,7 @@ final class SimulationRun {
     world.operator.stop();
     world.permissions.stop();
     world.leaseHolder.stop();
+    world.heartbeats.stop();
     world.watchers.forEach(WatchingClient::stopSwitching);
     world.run(FAULT_FREE_WORKLOAD_NS);
     world.longLeaseHolder.stop();

@@ -51,6 +51,8 @@ final class World implements AutoCloseable {
   final LongLeaseHolder longLeaseHolder;
   final SteadyLeaseHolder steadyLeaseHolder = new SteadyLeaseHolder(this);
   final SimulatedInstances registry;
+  final HeartbeatClients heartbeats;
+  final SimulatedReports reports;
   final PermissionClient permissions;
   final Operator operator;
   final SimulatedReplicas supervisor = new SimulatedReplicas(this);
@@ -62,6 +64,12 @@ final class World implements AutoCloseable {
 
   /** Assigns regions to the members and read replicas; null in a run without regions. */
   @Nullable Function<SimulatedMember, String> regions;
+
+  /**
+   * A lease with at least this TTL gets checkpoints, and is never delegated. That includes the
+   * common 3 s leases in even seeds, and only long leases in odd seeds.
+   */
+  long minCheckpointTtlSeconds;
 
   private final Path root;
   private final TreeMap<Long, SimulatedMember> members = new TreeMap<>();
@@ -85,6 +93,7 @@ final class World implements AutoCloseable {
     this.root = root;
     this.random = random;
     this.settings = settings;
+    minCheckpointTtlSeconds = seed % 2 == 0 ? 3 : 20;
     scheduler = new SimScheduler(random.nextLong());
     trace = new Trace(scheduler::nowNs);
     reference = newReference(root.resolve("reference"));
@@ -107,6 +116,8 @@ final class World implements AutoCloseable {
     permissions = new PermissionClient(this);
     longLeaseHolder = new LongLeaseHolder(this);
     registry = new SimulatedInstances(this);
+    heartbeats = new HeartbeatClients(this);
+    reports = new SimulatedReports(this);
   }
 
   private ReferenceStore newReference(Path directory) {

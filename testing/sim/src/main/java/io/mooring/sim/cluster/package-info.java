@@ -23,6 +23,7 @@
  *   EngineKind              the storage engines; the disk-based ones run on a simulated store
  *
  *   SimulatedNetwork        delivers peer messages, and drops, duplicates and delays them
+ *   SimulatedReports        delays and duplicates the reports of lease delegates
  *   SimulatedTransfer       sends one Raft snapshot between members
  *   SimulatedRegion         tracks regions from simulated pings, in runs that have regions
  *   ClientTransport         delivers client requests to members, and their responses
@@ -36,12 +37,14 @@
  *   LeaseHolder             grants, renews and revokes short leases
  *   LongLeaseHolder         renews long leases during leadership transfers
  *   SteadyLeaseHolder       renews one lease, which may expire only because of a fault
+ *   HeartbeatClients        renews registrations, which the leader delegates to other processes
  *   SimulatedInstances      registers instances and partitions them together, for the expiry guard
  *   LaggingDelete           sends a lagging member a delete that exceeds its heap
  *   Operator                compacts, transfers leadership and changes the membership
  *
  *   ReferenceStore          applies each committed entry and compares all members with the result
  *   LeaseHistory            records lease requests and checks that no lease expires early
+ *   LocalRenewalCheck       checks each renewal that a process serves without asking the leader
  *   OutageCheck             checks that no lease expires late, and the expiry guard's limits
  *   RaftInvariants          checks Raft's invariants on every message, step and restart
  *   AnnouncementInvariants  checks when leaders announce an index and followers commit it
@@ -51,8 +54,9 @@
  *   CorruptionInvariants    checks that every corruption marker and CORRUPT alarm has a cause
  * </pre>
  *
- * <p>Two more kinds of run are in the test sources: {@code CorruptionRun} also corrupts members,
- * and {@code MembershipRun} bootstraps, joins and replaces them.
+ * <p>More kinds of run are in the test sources: {@code CorruptionRun} also corrupts members, {@code
+ * MembershipRun} bootstraps, joins and replaces them, {@code RegionRun} partitions a region, and
+ * {@code DelegationRun} scripts the worst timings for lease delegates.
  *
  * <p>On most members, every range delete and every lease expiry or revocation is treated as a large
  * delete. A run injects these faults:
@@ -61,15 +65,15 @@
  *   <li>Members: Kills, power loss, pauses, partitions and replacement
  *   <li>Read replicas: The same, as well as lost disks and being fed by a deposed leader
  *   <li>Messages: Loss, duplication and delay, and the loss of all appends, acknowledgements or
- *       heartbeat responses for up to 2 s
+ *       heartbeat responses for up to 2 s. Reports of lease delegates can be up to 4 s late.
  *   <li>Raft log disks: Stalls of up to a minute, slowness, running out of space, failures, and
  *       loss of unsynced data
  *   <li>Engine disks: Stalls and failures
  *   <li>Clocks: A different origin and drift for each process. There is no wall clock, so its jumps
  *       are tested with real processes.
- *   <li>Rare timings: A crash right after a vote, a duplicate Raft snapshot, a late expiry from a
- *       former leader, a leadership transfer while long leases are renewed, and a delete on a
- *       lagging member whose heap is too small for it
+ *   <li>Rare timings: A crash right after a vote or a local renewal, a duplicate Raft snapshot, a
+ *       late expiry from a former leader, a leadership transfer while long leases are renewed, and
+ *       a delete on a lagging member whose heap is too small for it
  * </ul>
  *
  * <p>These components are not simulated:

@@ -89,6 +89,7 @@ public final class RegionRun {
   private RegionRun(World world) {
     this.world = world;
     this.hasFarMember = (world.seed + (world.seed - 1) / 4) % 2 == 1;
+    world.minCheckpointTtlSeconds = LONG_TTL + 1; // so that all instances are delegated
     world.regions = server -> server.isReplica() || (hasFarMember && server.id == 3) ? FAR : NEAR;
   }
 
@@ -133,6 +134,8 @@ public final class RegionRun {
     Client diesAtCut = register("a near instance that died at the cut", "", near, LONG_TTL);
     run(LONG_TTL * SECOND + world.random.nextLong(SECOND));
     checkExpiresOnTime(register("an instance of a connected region", FAR, replica, SHORT_TTL));
+
+    that(world.counts.containsKey("local renewal on a replica"), "no far instance is delegated");
 
     long cutNs = world.nowNs();
     running.removeAll(List.of(dead, lock, other, diesAtCut));

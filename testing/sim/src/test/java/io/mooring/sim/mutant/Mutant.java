@@ -1,6 +1,7 @@
 package io.mooring.sim.mutant;
 
 import io.mooring.sim.cluster.CorruptionRun;
+import io.mooring.sim.cluster.DelegationRun;
 import io.mooring.sim.cluster.MembershipRun;
 import io.mooring.sim.cluster.RegionRun;
 import java.util.Locale;
@@ -607,6 +608,153 @@ enum Mutant {
       "long deadlineNs = nowNs + secondsToNanos(ttlSeconds);",
       "long deadlineNs = System.currentTimeMillis() * 1_000_000 + secondsToNanos(ttlSeconds);"),
 
+  // Delegated renewals, which a DelegationRun finds.
+
+  DELEGATED_LOCK(
+      "a lease that owns a lock is delegated",
+      "L13|P20",
+      "read.LeaseKeysReader",
+      "if (kind == Kind.LOCK || (kind == Kind.LEASE",
+      "if ((kind == Kind.LEASE"),
+  DELEGATED_OTHER_KEY(
+      "a lease with a key that is no instance is delegated",
+      "L13|P20",
+      "read.LeaseKeysReader",
+      "|| (kind == Kind.LEASE && !classifier.isInstance(key))",
+      ""),
+  DELEGATED_LONG_TTL(
+      "a lease that is long enough for checkpoints is delegated",
+      "L13",
+      "lease.LeaseDelegate",
+      "|| ttlSeconds >= timing.minCheckpointTtlSeconds()",
+      ""),
+  DELEGATE_OVERLOOKS_CHANGE(
+      "a delegate renews a lease that has been revoked or has gained a lock",
+      "L13|P20",
+      "lease.LeaseDelegate",
+      "<= 0 || hasChanged(entry)) {",
+      "<= 0) {"),
+  DELEGATE_RENEWS_IN_LAST_QUARTER(
+      "a delegate renews a lease until a tick has released it",
+      "L13",
+      "lease.LeaseDelegate",
+      "|| entry.lapsesAtNs() - nowNs <= 0",
+      ""),
+  DELEGATE_COUNTS_FROM_RESPONSE(
+      "a delegate counts an ordinary renewal from when its response arrived",
+      "G3",
+      "lease.LeaseDelegate",
+      "new Entry(lease, requestedNs)",
+      "new Entry(lease, clock.nowNs())"),
+  DELEGATE_RELEASES_LATE(
+      "a delegate releases a lease only after its deadline",
+      "G3|L13",
+      "lease.LeaseDelegate",
+      "/ 4 * 3;",
+      "/ 4 * 5;"),
+  DELEGATE_RENEWS_BEFORE_CLAIM(
+      "a delegate renews a lease before its claim is acknowledged",
+      "P18",
+      "lease.LeaseDelegate",
+      "entry.isClaimSent = true;",
+      "entry.isClaimSent = true; entry.state = State.DELEGATED;"),
+  DELEGATE_WITHOUT_WINDOW(
+      "a delegate keeps renewing without any contact with the leader",
+      "P18|P20",
+      "lease.LeaseDelegate",
+      "windowEndNs - nowNs <= 0",
+      "windowEndNs == nowNs"),
+  DELEGATE_WINDOW_WITHOUT_REPORT(
+      "a linearizable read alone opens a window",
+      "P18",
+      "lease.LeaseDelegate",
+      "acknowledgedNs - confirmedNs < 0 ? acknowledgedNs : confirmedNs;",
+      "confirmedNs;"),
+  DELEGATE_WINDOW_WITHOUT_READ(
+      "an acknowledged report alone opens a window",
+      "P18|P20",
+      "lease.LeaseDelegate",
+      "acknowledgedNs - confirmedNs < 0 ? acknowledgedNs : confirmedNs;",
+      "acknowledgedNs;"),
+  DELEGATE_WINDOW_FROM_ACKNOWLEDGMENT(
+      "a window starts when the acknowledgment arrives",
+      "P18",
+      "lease.LeaseDelegate",
+      "acknowledgedNs = report.firstSentNs;",
+      "acknowledgedNs = clock.nowNs();"),
+  DELEGATE_WINDOW_FROM_REPETITION(
+      "a window starts when a report was last repeated",
+      "P18",
+      "lease.LeaseDelegate",
+      "acknowledgedNs = report.firstSentNs;",
+      "acknowledgedNs = reportedNs;"),
+  DELEGATE_READS_IN_OTHER_TERM(
+      "a read that the next leader has confirmed opens a window",
+      "P18",
+      "lease.LeaseDelegate",
+      "if (view.appliedTerm() == term) {",
+      "if (view.appliedTerm() >= term) {"),
+  RELEASE_WITHOUT_RENEWAL(
+      "a release omits the last renewal",
+      "P18",
+      "lease.LeaseDelegate",
+      "if (renewals > 0) {",
+      "if (renewals > 0 && entry.state != State.RELEASED) {"),
+  CLAIM_IGNORED(
+      "the leader expires a lease without waiting for its delegate",
+      "P18",
+      "lease.Delegations",
+      "session.leaseIds.add(report.getClaimed(i));",
+      ""),
+  CLAIM_WITHOUT_WINDOW(
+      "the leader waits for only one TTL after the last report",
+      "P18",
+      "lease.Delegations",
+      "session.lastReportNs + LeaseTiming.MAX_DELEGATION_WINDOW_NS;",
+      "session.lastReportNs;"),
+  CLAIMED_LEASE_NOT_RENEWED(
+      "the leader rejects a renewal while it waits for a delegate",
+      "L15",
+      "lease.Lessor",
+      "} else if (delegations.latestDeadlineNs(slot) - requestedNs <= 0) {",
+      "} else {"),
+  RELEASE_IGNORED(
+      "the leader keeps waiting for a delegate that has released the lease",
+      "G3",
+      "lease.Delegations",
+      "session.leaseIds.remove(report.getReleased(i));",
+      ""),
+  RELEASE_FOR_ALL_DELEGATES(
+      "one delegate's release also ends the claims of the others",
+      "P18",
+      "lease.Delegations",
+      "session.leaseIds.remove(report.getReleased(i));",
+      "for (Session each : sessions) { each.leaseIds.remove(report.getReleased(i)); }"),
+  STALE_REPORT_APPLIED(
+      "the leader applies a copy of an earlier report",
+      "P18",
+      "lease.Delegations",
+      "report.getSequence() > session.sequence",
+      "report.getSequence() != session.sequence"),
+  REPEATED_REPORT_DELAYS_EXPIRY(
+      "the leader waits for a delegate that only repeats one report",
+      "G3",
+      "lease.Delegations",
+      "if (session.id == id) {",
+      "if (session.id == id) { session.lastReportNs = nowNs;"),
+  REPORTED_RENEWAL_LOST_IN_PAUSE(
+      "the leader relies on a pause's extension to cover a reported renewal",
+      "P18",
+      "lease.Delegations",
+      "queue.extend(slot, queue.deadlineNs(slot));",
+      ""),
+  NEW_LEADER_WITHOUT_EXTENSION(
+      "a new leader doesn't allow for the windows of the previous term",
+      "P18",
+      "lease.Lessor",
+      "load(Math.max(timing.promotionExtensionNs(), startupNs));",
+      "load(1);"),
+
   // A partitioned region, which a RegionRun finds.
 
   REGION_LIMIT_TOO_SHORT(
@@ -813,7 +961,10 @@ enum Mutant {
     if (compareTo(ANY_DIRECTORY) >= 0) {
       return MembershipRun.class;
     }
-    return compareTo(REGION_LIMIT_TOO_SHORT) >= 0 ? RegionRun.class : null;
+    if (compareTo(REGION_LIMIT_TOO_SHORT) >= 0) {
+      return RegionRun.class;
+    }
+    return compareTo(DELEGATED_LOCK) >= 0 ? DelegationRun.class : null;
   }
 
   @Override
