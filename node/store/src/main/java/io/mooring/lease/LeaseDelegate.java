@@ -425,6 +425,7 @@ public final class LeaseDelegate extends Periodic {
         done.complete();
         return;
       }
+      boolean isRepetition = unacknowledged != null;
       if (unacknowledged == null) {
         unacknowledged = id == 0 ? new Report() : takeReport();
         unacknowledged.firstSentNs = clock.nowNs();
@@ -442,7 +443,8 @@ public final class LeaseDelegate extends Periodic {
               done.complete();
             } else {
               onAcknowledged(response.result(), report);
-              if (!toReport.isEmpty() && (hasBacklog || entries.isEmpty())) {
+              // Only a new report can reopen the window.
+              if (isRepetition || (!toReport.isEmpty() && (hasBacklog || entries.isEmpty()))) {
                 report(done);
               } else {
                 done.complete();
