@@ -42,6 +42,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Random;
@@ -50,6 +51,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.function.Executable;
@@ -138,6 +140,60 @@ enum Step {
                       .toList());
         }
       }
+    }
+  },
+
+  /**
+   * Every API of every member responds to a heartbeat before the leader has counted it, and the
+   * leader then does.
+   */
+  RENEW_LOCALLY {
+    @Override
+    void run(Day day) {
+      for (int member : VOTERS) {
+        Map<Api, Instance> instances = new EnumMap<>(Api.class);
+        for (Api api : day.enabled(Api.REGISTERING)) {
+          instances.put(
+              api,
+              api == Api.GRPC
+                  ? registerWithoutSession(day, member)
+                  : register(day, api, member, "local", DELEGATED_TTL));
+        }
+        try {
+          instances.values().forEach(instance -> instance.renew().run());
+          instances.forEach((api, instance) -> awaitLocalRenewal(day, api, member, instance));
+        } finally {
+          instances.values().forEach(instance -> instance.deregister().run());
+        }
+      }
+    }
+
+    // A session would renew the lease on its own schedule.
+    private Instance registerWithoutSession(Day day, int member) {
+      int port = day.nextInstancePort();
+      long lease = grant(day, member, DELEGATED_TTL);
+      day.expectWrite(member, 2_000);
+      day.store(member)
+          .execute(Put.of(Api.key("local", port), Api.value("local", port)).withLease(lease));
+      return new Instance(
+          port,
+          () -> BlockingClient.await(day.client(member).leases().renew(lease)),
+          () -> BlockingClient.await(day.client(member).leases().revoke(lease)));
+    }
+
+    private void awaitLocalRenewal(Day day, Api api, int member, Instance instance) {
+      AtomicLong before = new AtomicLong();
+      await("a local renewal in %s of m%s".formatted(api, member))
+          .until(() -> {
+            before.set(renewals(day));
+            instance.renew().run();
+            return renewals(day) == before.get();
+          });
+      await("the report of that renewal").until(() -> renewals(day) > before.get());
+    }
+
+    private long renewals(Day day) {
+      return (long) day.metrics(LEADER).total("etcd_debugging_lease_renewed_total");
     }
   },
 
@@ -587,6 +643,7 @@ enum Step {
 
   private static final Duration ALL_DAY = Duration.ofHours(1);
   private static final Duration TTL = Day.ELECTION_TIMEOUT.multipliedBy(2);
+  private static final Duration DELEGATED_TTL = Duration.ofMinutes(1);
   private static final int MEGABYTE = 1_000_000;
   private static final int BATCH_INSTANCES = 800;
   private static final long DEPARTURES_BYTES = BATCH_INSTANCES * 500L;
