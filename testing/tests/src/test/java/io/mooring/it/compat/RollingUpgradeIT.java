@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.mooring.api.etcdserverpb.LeaseGrantRequest;
 import io.mooring.api.etcdserverpb.LeaseGrantResponse;
+import io.mooring.api.testing.Covers;
 import io.mooring.api.testing.Seed;
 import io.mooring.check.Report;
 import io.mooring.it.Release;
@@ -45,8 +46,10 @@ class RollingUpgradeIT {
             .toList();
     long seed = Seed.of("history.seed");
     try (ServerCluster cluster = ServerCluster.start(temp, previous)) {
-      try (Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS)) {
-        for (List<Program> next : List.of(Program.mixed(), previous)) {
+      try (Workload load = Workload.start(cluster.clientPorts(), seed, CLIENTS);
+          RenewingInstances instances = new RenewingInstances(cluster, 100)) {
+        for (boolean isUpgrade : List.of(true, false)) {
+          List<Program> next = isUpgrade ? Program.mixed() : previous;
           for (int member = 0; member < next.size(); member++) {
             load.awaitAnswers(ANSWERS);
             cluster.sigterm(member);
@@ -54,8 +57,15 @@ class RollingUpgradeIT {
             cluster.restart(member);
             // Each version leads members of the other one, for a while.
             cluster.makeLeader(member);
+            instances.renewAll();
+            if (isUpgrade) { // so the rollback begins with delegated leases
+              for (int upgraded = 0; upgraded <= member; upgraded++) {
+                instances.awaitLocalRenewal(upgraded, member);
+              }
+            }
           }
         }
+        instances.deregisterAll();
         load.awaitAnswers(ANSWERS);
         Report report = load.judge();
         reporter.publishEntry("upgrade and back", report.toString());
@@ -80,6 +90,25 @@ class RollingUpgradeIT {
       cluster.restart(2);
       Awaitility.await().until(() -> cluster.output(2).contains("installed the Raft snapshot"));
       assertThat(Set.copyOf(KeptState.ofAll(cluster))).hasSize(1);
+    }
+  }
+
+  /** Only a leader of this build delegates leases, and only to members of this build. */
+  @Test
+  @Covers({"P18", "G2", "G3"})
+  void instancesKeepRenewingUnderALeaderOfEitherVersion() {
+    Program previous = Program.of(Release.NEWEST, temp, "lmdb", Program.STEADY_LEADER);
+    Program present = Program.mooring("lmdb", Program.STEADY_LEADER);
+    try (ServerCluster cluster = ServerCluster.start(temp, List.of(previous, present, present))) {
+      cluster.makeLeader(1);
+      try (RenewingInstances instances = new RenewingInstances(cluster, 10)) {
+        instances.awaitLocalRenewal(2, 1);
+        instances.outliveCrashedInstance();
+
+        cluster.makeLeader(0);
+        instances.outliveCrashedInstance();
+        assertThat(instances.isRenewedLocally(2, 0)).isFalse();
+      }
     }
   }
 
