@@ -477,7 +477,7 @@ class PlanTest {
         "--values text          | --values: must be random or records",
         "range-21 --from pom.xml | at least that many: the backup has 20",
         "--like gone            | --like: http://gone:2379: Connection refused",
-        "put purge              | the purge workload was removed in 0.5.0; `mooring help bench all`",
+        "put purge | the purge workload was removed in 0.5.0; `mooring help bench all`",
         "capacity --max-instances 100 | --instances, so that must not exceed --max-instances",
         "quiet --library rust   | --library: must be go or java",
         "--data-dir /none      | --data-dir: /none is not a writable directory",
