@@ -141,7 +141,8 @@ public final class MooringCluster implements AutoCloseable {
    *
    * <p>Clients have no chance to renew during the skipped time, so even a lease that is being kept
    * alive expires if its TTL is shorter than {@code time}. Elections and request timeouts use the
-   * real clock.
+   * real clock. An instance that sent its heartbeats to a member that is now killed, paused or
+   * partitioned may need its TTL and one more second, counted from that fault.
    *
    * @throws IllegalArgumentException if {@code time} is negative, or the total of all calls exceeds
    *     100 years
