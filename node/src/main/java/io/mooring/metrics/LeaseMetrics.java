@@ -78,7 +78,7 @@ public final class LeaseMetrics {
             ttlSeconds.record(change.ttlSeconds());
           }
           case REVOKED -> revoked.increment();
-          case CHECKPOINTED -> {}
+          case CHECKPOINTED, KEY_ATTACHED -> {}
         }
       }
     }

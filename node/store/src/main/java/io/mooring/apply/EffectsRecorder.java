@@ -137,6 +137,11 @@ final class EffectsRecorder implements Effects {
   }
 
   @Override
+  public void onKeyAttached(long leaseId) {
+    addLeaseChange(LeaseDelta.Kind.KEY_ATTACHED, leaseId, 0);
+  }
+
+  @Override
   public void onLeaseCheckpointed(long leaseId, long remainingSeconds) {
     addLeaseChange(LeaseDelta.Kind.CHECKPOINTED, leaseId, remainingSeconds);
   }

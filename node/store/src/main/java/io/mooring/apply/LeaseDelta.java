@@ -17,14 +17,16 @@ public record LeaseDelta(List<Change> changes, long appliedIndex) {
     /** The lease was revoked, and its keys were deleted. */
     REVOKED,
     /** The remaining TTL was replicated. */
-    CHECKPOINTED
+    CHECKPOINTED,
+    /** A key was attached to the lease. */
+    KEY_ATTACHED
   }
 
   /**
    * A change to one lease.
    *
-   * @param ttlSeconds the granted TTL for a grant, the remaining TTL for a checkpoint, or 0 for a
-   *     revocation
+   * @param ttlSeconds the granted TTL for a grant, the remaining TTL for a checkpoint, and
+   *     otherwise 0
    */
   public record Change(Kind kind, long leaseId, long ttlSeconds) {}
 }

@@ -1,6 +1,8 @@
 package io.mooring.lease;
 
 import io.mooring.api.internalpb.DelegateReport;
+import io.mooring.apply.LeaseDelta;
+import io.mooring.apply.LeaseSink;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Periodic;
@@ -45,7 +47,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The public methods may be called on any thread. Everything else runs on one event loop.
  */
-public final class LeaseDelegate extends Periodic {
+public final class LeaseDelegate extends Periodic implements LeaseSink {
 
   /** Sends a report to the leader if it is another member. */
   @FunctionalInterface
@@ -263,6 +265,24 @@ public final class LeaseDelegate extends Periodic {
     return done.future();
   }
 
+  /**
+   * Releases changed leases at the next tick, even if no heartbeat follows. A claim must not delay
+   * the expiry of a lock, or of a later lease with the same ID.
+   */
+  @Override
+  public void offer(LeaseDelta delta, View view) {
+    Session current = session;
+    if (current == null || current.entries.isEmpty()) {
+      return;
+    }
+    for (LeaseDelta.Change change : delta.changes()) {
+      Entry entry = current.entries.get(change.leaseId());
+      if (entry != null) {
+        current.changed.put(change.leaseId(), entry);
+      }
+    }
+  }
+
   @Override
   protected void tick() {
     Session current = session;
@@ -279,9 +299,10 @@ public final class LeaseDelegate extends Periodic {
     final Settings settings;
     final long term = consensus.status().term();
 
-    // Shared with the client event loops.
+    // Shared with the client event loops and the apply thread.
     final Map<Long, Entry> entries = new ConcurrentHashMap<>();
     final Map<Long, Entry> arrivals = new ConcurrentHashMap<>();
+    final Map<Long, Entry> changed = new ConcurrentHashMap<>();
     final Queue<Entry> toReport = new ConcurrentLinkedQueue<>();
     volatile long windowEndNs = clock.nowNs();
 
@@ -349,6 +370,11 @@ public final class LeaseDelegate extends Periodic {
     /** Adds and releases leases, in several tasks so that the event loop stays responsive. */
     private void trackLeases() {
       int budget = timing.leasesPerTask();
+      for (var rest = changed.values().iterator(); budget > 0 && rest.hasNext(); budget--) {
+        Entry entry = rest.next();
+        changed.remove(entry.lease.id(), entry);
+        release(entry);
+      }
       for (var ids = arrivals.keySet().iterator(); budget > 0 && ids.hasNext(); budget--) {
         Entry arrival = arrivals.remove(ids.next());
         if (arrival != null) {

@@ -193,9 +193,15 @@ public final class LeaseExpiry implements LeaseSink {
 
   @Override
   public void offer(LeaseDelta delta, View view) {
-    if (wantsDeltas && !deltas.offer(delta)) {
+    if (wantsDeltas && !onlyAttachesKeys(delta) && !deltas.offer(delta)) {
       deltasLost.set(true);
     }
+  }
+
+  /** Such a delta is not worth a wakeup. */
+  private static boolean onlyAttachesKeys(LeaseDelta delta) {
+    return !delta.changes().isEmpty()
+        && delta.changes().stream().allMatch(it -> it.kind() == LeaseDelta.Kind.KEY_ATTACHED);
   }
 
   /**
@@ -429,7 +435,7 @@ public final class LeaseExpiry implements LeaseSink {
             lessor.onRevoked(id, table.get(id));
             revocationWaiters.onRevoked(id);
           }
-          case CHECKPOINTED -> {} // proposed by the lessor itself
+          case CHECKPOINTED, KEY_ATTACHED -> {} // neither changes a deadline
         }
       }
       lessor.advanceKnownIndex(delta.appliedIndex());

@@ -52,6 +52,9 @@ public interface Effects extends ChangeSink {
    */
   void onLeaseCheckpointed(long leaseId, long remainingSeconds);
 
+  /** Called when a key has been attached to a lease. */
+  default void onKeyAttached(long leaseId) {}
+
   /**
    * Called when a token has been issued. Tokens are not part of the replicated state; each member
    * keeps them in memory.

@@ -79,10 +79,11 @@ final class LeaseStore {
    * Records that a lease has a new key, which makes its next renewal recheck permissions on its
    * keys.
    */
-  void onKeyAttached(long leaseId) {
+  void onKeyAttached(long leaseId, Effects effects) {
     leases.put(
         Check.present(get(leaseId), "key attached to an unknown lease (L1)").withKeyAttached());
     table = null;
+    effects.onKeyAttached(leaseId);
   }
 
   /** Removes an existing lease whose keys have already been deleted. */

@@ -480,7 +480,8 @@ public final class Machine {
   }
 
   private KeyWriter keyWriter(WriteBatch batch, Effects effects) {
-    return new KeyWriter(batch, revision, effects, hash, leases::onKeyAttached);
+    return new KeyWriter(
+        batch, revision, effects, hash, leaseId -> leases.onKeyAttached(leaseId, effects));
   }
 
   private Outcome finish(KeyWriter writer, MessageLite response) {

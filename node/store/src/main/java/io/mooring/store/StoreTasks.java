@@ -222,6 +222,7 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
     replayedPutBytes = store.apply().meter().putBytes.sum();
     // Register before lease expiry loads a view, or it could miss a grant in between.
     store.apply().addLeaseSink(leases);
+    store.apply().addLeaseSink(delegate);
     store.apply().addEventSink(quotas);
     whileServing.forEach(task -> task.start.run());
   }

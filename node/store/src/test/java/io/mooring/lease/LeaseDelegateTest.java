@@ -131,6 +131,11 @@ class LeaseDelegateTest {
       delegate.enable(
           new LeaseDelegate.Settings(keys(loop)::registrationKinds, this::report, maxLeases));
       delegate.start();
+      world.sinks.add((delta, view) -> {
+        if (frozenView == null) {
+          delegate.offer(delta, view);
+        }
+      });
     }
 
     private Future<Long> report(Loop loop, long leaderId, DelegateReport report, long timeoutNs) {
@@ -251,6 +256,26 @@ class LeaseDelegateTest {
 
     follower.setPartitioned(true);
     assertExpiresAfter(INSTANCE, TTL * 1_000 - DELEGATION_MS);
+  }
+
+  @Test
+  @Covers("G3")
+  void aLockExpiresOnTimeIfItsFormerDelegateFailsBeforeTheNextHeartbeat() {
+    follower.acquire(INSTANCE);
+    attach("/locks/jobs/1", INSTANCE);
+    run(3_000);
+    follower.setPartitioned(true);
+    assertExpiresAfter(INSTANCE, TTL * 1_000 - 3_000);
+  }
+
+  @Test
+  @Covers("G3")
+  void aClaimDoesNotDelayALaterLeaseWithTheSameId() {
+    follower.acquire(INSTANCE);
+    revoke(INSTANCE);
+    world.promisedUntilNs.remove(INSTANCE);
+    world.apply(Commands.grant(INSTANCE, 2), world.term);
+    assertExpiresAfter(INSTANCE, 2_000);
   }
 
   @Test

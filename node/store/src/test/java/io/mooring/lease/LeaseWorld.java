@@ -9,6 +9,7 @@ import io.mooring.api.storage.MvccEngine;
 import io.mooring.api.storage.PinRegistry;
 import io.mooring.api.storage.WriteBatch;
 import io.mooring.apply.LeaseDelta;
+import io.mooring.apply.LeaseSink;
 import io.mooring.eventloop.Clock;
 import io.mooring.eventloop.Loop;
 import io.mooring.eventloop.Reply;
@@ -104,6 +105,9 @@ public final class LeaseWorld {
           return UNKNOWN;
         }
       };
+
+  /** Additional receivers of lease changes. */
+  final List<LeaseSink> sinks = new ArrayList<>();
 
   public int expiriesInFlight;
   public int mostExpiriesInFlight;
@@ -402,6 +406,7 @@ public final class LeaseWorld {
         }
         member.expiry.offer(delta, view);
       }
+      sinks.forEach(sink -> sink.offer(delta, view));
     }
     return outcome;
   }
@@ -429,6 +434,11 @@ public final class LeaseWorld {
     @Override
     public void onLeaseRevoked(long leaseId) {
       changes.add(new LeaseDelta.Change(LeaseDelta.Kind.REVOKED, leaseId, 0));
+    }
+
+    @Override
+    public void onKeyAttached(long leaseId) {
+      changes.add(new LeaseDelta.Change(LeaseDelta.Kind.KEY_ATTACHED, leaseId, 0));
     }
 
     @Override
