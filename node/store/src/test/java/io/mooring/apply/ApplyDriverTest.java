@@ -346,7 +346,7 @@ class ApplyDriverTest {
             (self, method, arguments) -> {
               slices.addAndGet(method.getName().equals("maintain") ? 1 : 0);
               return alwaysNeeded && method.getName().equals("needsMaintenance")
-                  ? Boolean.TRUE
+                  ? true
                   : method.invoke(fixture.engine, arguments);
             });
     fixture.driver = fixture.newDriver((MvccEngine) counting);

@@ -440,6 +440,26 @@ class LeaseDelegateTest {
     assertThat(world.expired).doesNotContain(CHECK);
   }
 
+  @Test
+  @Covers({"G2", "L11"})
+  void reportedRenewalsAloneQualifyAServiceForDeferral() {
+    long[] shop = LongStream.rangeClosed(4, 8).toArray();
+    for (long id : shop) {
+      attach("/services/shop/i" + id, id);
+    }
+    run(DELEGATION_MS);
+    for (long id : shop) { // as if the previous leader's responses had been delayed
+      follower.delegate.onRenewedByLeader(id, TTL, world.lastLeaderChangeNs);
+    }
+    for (int round = 0; round < 4; round++) {
+      run(4_000);
+      assertThat(LongStream.of(shop).allMatch(follower::renews)).isTrue();
+    }
+
+    run(2 * TTL * 1_000);
+    assertThat(world.expired).doesNotContainAnyElementsOf(LongStream.of(shop).boxed().toList());
+  }
+
   @ParameterizedTest
   @ValueSource(longs = {6_000, 20_000})
   @Covers({"G2", "L11"})
