@@ -211,7 +211,8 @@ final class CapacityBench extends RegistryPreset {
     if (limit == null || limit == Limit.GENERATOR) {
       warnings.add(
           Text.format(
-              "%s: the limit was %s, not the cluster, which may keep more than %,d instances alive.",
+              "%s: the limit was %s, not the cluster, which may keep more than %,d instances"
+                  + " alive.",
               target, limit == null ? "--max-instances" : "the load generator", held));
     }
     if (held == 0) {

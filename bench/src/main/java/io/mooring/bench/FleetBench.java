@@ -34,8 +34,9 @@ import picocli.CommandLine.Option;
         "Simulates a fleet of clients that each have their own connection, register ten instances"
             + " and watch five services. By default, measures peak throughput for connecting,"
             + " registering, replacing instances, listing services and client startup. With"
-            + " --normal-load, measures CPU time and latency while every instance renews its lease at the default TTL. Each"
-            + " round starts new members. Add --production for TLS and authentication.")
+            + " --normal-load, measures CPU time and latency while every instance renews its lease"
+            + " at the default TTL. Each round starts new members. Add --production for TLS and"
+            + " authentication.")
 final class FleetBench extends RegistryPreset {
   private static final int DEFAULT_SECONDS = 5;
   private static final int GENERATOR_WARM_UP_CONNECTS_PER_CLIENT = 4;
@@ -57,7 +58,8 @@ final class FleetBench extends RegistryPreset {
   @Option(
       names = "--rate",
       description =
-          "With --normal-load, send a mix of this many requests per second, such as 500, instead of renewing every instance at the default TTL")
+          "With --normal-load, send a mix of this many requests per second, such as 500, instead"
+              + " of renewing every instance at the default TTL")
   int rate;
 
   @Option(

@@ -345,8 +345,8 @@ final class NormalLoad {
   private String describeRequests(RegistryShape shape) {
     if (!renewsPeriodically()) {
       return Text.format(
-          "Requests arrive at random, %,d per second: %d%% lease renewals, %d%% lists, %d%% gets and"
-              + " %d%% instance replacements.",
+          "Requests arrive at random, %,d per second: %d%% lease renewals, %d%% lists, %d%% gets"
+              + " and %d%% instance replacements.",
           rate(),
           Request.RENEW.percent,
           Request.LIST.percent,
@@ -355,7 +355,8 @@ final class NormalLoad {
     }
     String renewals =
         Text.format(
-            "Each instance renews its %d s lease every %s s, which makes %,.0f renewals per second.",
+            "Each instance renews its %d s lease every %s s, which makes %,.0f renewals per"
+                + " second.",
             shape.ttlSeconds(),
             Text.decimal(shape.renewalPeriodSeconds()),
             shape.instances() / shape.renewalPeriodSeconds());

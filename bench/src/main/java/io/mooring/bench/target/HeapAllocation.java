@@ -12,7 +12,8 @@ public final class HeapAllocation {
   private static final Pattern SAMPLES =
       Pattern.compile(
           "(?m)^(?:go_memstats_alloc_bytes_total"
-              + "|jvm_memory_pool_(?:allocated_bytes_total|used_bytes)\\{pool=\"[^\"]*Eden Space\"})"
+              + "|jvm_memory_pool_(?:allocated_bytes_total|used_bytes)"
+              + "\\{pool=\"[^\"]*Eden Space\"})"
               + " (\\S+)$");
 
   private HeapAllocation() {}
