@@ -182,6 +182,11 @@ final class BackgroundTasks implements LeaseVerticle.Tasks {
     }
 
     @Override
+    public List<?> sessionChecks(Snapshot store) {
+      return dependents.sessionChecks(store);
+    }
+
+    @Override
     public boolean isInstance(ByteString key) {
       return catalogue.view().loaded() && regionOf(key) != null;
     }

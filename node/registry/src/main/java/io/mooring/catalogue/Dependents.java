@@ -135,6 +135,11 @@ public final class Dependents {
     return false;
   }
 
+  /** Returns the checks that sessions depend on, for each API. Runs on a reader thread. */
+  public List<Set<NodeCheck>> sessionChecks(Snapshot store) {
+    return formats.stream().map(format -> sessionChecks(format, store)).toList();
+  }
+
   private Set<NodeCheck> sessionChecks(Format format, Snapshot store) {
     Version marker = store.get(format.sessionsMarkerKey().getBytes(UTF_8), Long.MAX_VALUE, false);
     if (marker == null) {

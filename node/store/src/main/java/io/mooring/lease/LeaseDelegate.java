@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicIntegerFieldUpdater;
 import java.util.concurrent.atomic.AtomicLongFieldUpdater;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -161,10 +162,14 @@ public final class LeaseDelegate extends Periodic implements LeaseSink {
    *
    * @param kindsOf reads the keys of leases, and completes on the delegate's loop. {@code INSTANCE}
    *     and {@code RELAYED_LEASE} are registrations
+   * @param sessionChecks reads the checks that Consul sessions depend on, likewise
    * @param maxLeases the number of leases to track; the leader renews all others
    */
   public record Settings(
-      Function<long[], Future<List<Kind>>> kindsOf, Transport transport, long maxLeases) {}
+      Function<long[], Future<List<Kind>>> kindsOf,
+      Supplier<Future<List<?>>> sessionChecks,
+      Transport transport,
+      long maxLeases) {}
 
   /** Enables delegation. Must be called before {@link #start}. */
   public void enable(Settings settings) {
@@ -313,6 +318,11 @@ public final class LeaseDelegate extends Periodic implements LeaseSink {
     /** Assigned by the leader; 0 until it has acknowledged the first report, which is empty. */
     private long id;
 
+    private boolean hasRelayed;
+    private Future<?> readingSessions = Future.succeededFuture();
+    private long sessionsRevision;
+    private List<?> sessionChecks = List.of();
+
     private long sequence;
     private int claims;
     private @Nullable Report unacknowledged;
@@ -356,6 +366,7 @@ public final class LeaseDelegate extends Periodic implements LeaseSink {
           && (claims > 0 || hasNews())) {
         startReporting();
         startRead();
+        checkSessions();
       }
     }
 
@@ -413,10 +424,31 @@ public final class LeaseDelegate extends Periodic implements LeaseSink {
       if (isRegistration && entry.state == State.OBSERVED) {
         entry.state = State.CLAIMED;
         entry.isRelayed = kind == Kind.RELAYED_LEASE;
+        hasRelayed |= entry.isRelayed;
         toReport.add(entry);
       } else if (!isRegistration && entry.state != State.OBSERVED) {
         release(entry);
       }
+    }
+
+    /** Reads the keys of TTL checks again if the Consul sessions depend on different ones now. */
+    private void checkSessions() {
+      long revision = consensus.view().revision();
+      if (!hasRelayed || revision == sessionsRevision || !readingSessions.isComplete()) {
+        return;
+      }
+      readingSessions =
+          settings
+              .sessionChecks
+              .get()
+              .onSuccess(checks -> {
+                if (!checks.equals(sessionChecks)) {
+                  entries.values().stream().filter(it -> it.isRelayed).forEach(lookups::addUrgent);
+                  lookups.startNextBatch();
+                }
+                sessionChecks = checks;
+                sessionsRevision = revision;
+              });
     }
 
     private void release(Entry entry) {
@@ -502,8 +534,6 @@ public final class LeaseDelegate extends Periodic implements LeaseSink {
           entry.isClaimSent = false;
           claims--;
           report.released.add(entry);
-        } else if (entry.state == State.DELEGATED && entry.isRelayed) {
-          lookups.addUrgent(entry);
         }
       }
       return report;

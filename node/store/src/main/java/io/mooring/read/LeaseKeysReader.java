@@ -49,6 +49,14 @@ public final class LeaseKeysReader implements LeaseKeys {
     default boolean isInstance(ByteString key) {
       return regionOf(key) != null;
     }
+
+    /**
+     * Returns the checks that sessions depend on, in any comparable form. Their keys are locks, so
+     * a key's kind can change without a write to it.
+     */
+    default List<?> sessionChecks(Snapshot store) {
+      return List.of();
+    }
   }
 
   private final Loop loop;
@@ -88,6 +96,18 @@ public final class LeaseKeysReader implements LeaseKeys {
         () -> {
           try (Snapshot snapshot = view.get().engine().snapshot()) {
             return Arrays.stream(leaseIds).mapToObj(id -> registrationKind(snapshot, id)).toList();
+          }
+        },
+        EtcdError.TOO_MANY_REQUESTS);
+  }
+
+  /** See {@link KeyClassifier#sessionChecks}. */
+  public Future<List<?>> sessionChecks() {
+    return readers.submit(
+        loop,
+        () -> {
+          try (Snapshot snapshot = view.get().engine().snapshot()) {
+            return classifier.sessionChecks(snapshot);
           }
         },
         EtcdError.TOO_MANY_REQUESTS);

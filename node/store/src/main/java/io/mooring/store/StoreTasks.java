@@ -204,7 +204,8 @@ public final class StoreTasks implements LeaseVerticle.Tasks {
     LeaseKeysReader keys =
         new LeaseKeysReader(loop, readers, store.raft()::view, List.of(), classifier);
     delegate.enable(
-        new LeaseDelegate.Settings(keys::registrationKinds, transport, maxDelegatedLeases));
+        new LeaseDelegate.Settings(
+            keys::registrationKinds, keys::sessionChecks, transport, maxDelegatedLeases));
   }
 
   /** Must be called before {@link #serve}. */

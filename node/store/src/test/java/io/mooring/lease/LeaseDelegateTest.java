@@ -129,7 +129,11 @@ class LeaseDelegateTest {
       LeaseTiming timing = LeaseTiming.of(SECOND);
       delegate = new LeaseDelegate(loop, leader.clock, this, id, timing, leader.expiry.renewals());
       delegate.enable(
-          new LeaseDelegate.Settings(keys(loop)::registrationKinds, this::report, maxLeases));
+          new LeaseDelegate.Settings(
+              keys(loop)::registrationKinds,
+              () -> Future.succeededFuture(List.of(sessionDependsOnCheck)),
+              this::report,
+              maxLeases));
       delegate.start();
       world.sinks.add((delta, view) -> {
         if (frozenView == null) {
@@ -282,9 +286,14 @@ class LeaseDelegateTest {
   @Covers("L13")
   void aCheckReturnsToTheLeaderOnceASessionDependsOnIt() {
     follower.acquire(CHECK);
+    run(3_000);
     sessionDependsOnCheck = true;
+    attach("/sessions/a", OTHER);
     run(DELEGATION_MS);
     assertThat(follower.renews(CHECK)).isFalse();
+
+    follower.setPartitioned(true);
+    assertExpiresAfter(CHECK, TTL * 1_000 - 3_000 - DELEGATION_MS);
   }
 
   @Test

@@ -144,7 +144,7 @@ class LocalHeartbeatsIT {
     Heartbeat session = consulCall(follower, "PUT session/renew/" + id);
     Heartbeat control = eureka(follower);
 
-    // The delegate learns of the session when it reports its next renewal of the check.
+    // The delegate learns of the session in the background.
     retry(
         "the check's return to the leader",
         () -> {
