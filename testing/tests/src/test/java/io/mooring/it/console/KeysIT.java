@@ -151,6 +151,7 @@ class KeysIT {
     browser.press("Edit");
     browser.type("textarea", "mine");
     long theirs = put(cluster, "conflict", "theirs");
+    browser.awaitText(".editor", "modified after you started editing"); // this moves the button
     browser.press("Save");
     browser.awaitText(".editor", "Not saved: this key was modified", "theirs");
     assertThat(value(cluster, "conflict")).isEqualTo("theirs");
