@@ -150,6 +150,9 @@ enum Step {
   RENEW_LOCALLY {
     @Override
     void run(Day day) {
+      if (!day.serves(Api.CATALOG)) {
+        return; // without the catalog, no lease is a registration
+      }
       for (int member : VOTERS) {
         Map<Api, Instance> instances = new EnumMap<>(Api.class);
         for (Api api : day.enabled(Api.REGISTERING)) {
