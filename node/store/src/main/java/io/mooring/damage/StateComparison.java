@@ -19,6 +19,7 @@ import io.mooring.machine.hash.StateHash.Checkpoint;
 import io.mooring.raft.Consensus;
 import io.vertx.core.Future;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -209,7 +210,13 @@ public final class StateComparison extends Periodic {
   protected void tick() {
     View view = consensus.view();
     Checkpoint localCheckpoint = findCheckpoint(nextCheckpointIndex);
-    nextCheckpointIndex = view.hashCheckpoint().index();
+    // A dissenter that needs a Raft snapshot can't reach the latest checkpoint. It may have been
+    // repaired since it disagreed, so every other round compares that checkpoint again.
+    boolean revisits =
+        nextCheckpointIndex != hashMismatch.index()
+            && !Collections.disjoint(lagging, hashMismatch.dissenters().keySet())
+            && findCheckpoint(hashMismatch.index()) != null;
+    nextCheckpointIndex = revisits ? hashMismatch.index() : view.hashCheckpoint().index();
     dissenters.removeIf(id -> view.members().get(id) == null);
     updateMismatch(ComparisonDecision.withoutObsoleteDissent(cluster(), hashMismatch));
     if (hashMismatch.isUnresolved() && (verification == null || verification.failed())) {

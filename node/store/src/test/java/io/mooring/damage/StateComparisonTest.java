@@ -95,6 +95,25 @@ class StateComparisonTest {
     assertThat(alarms).contains(2L);
   }
 
+  @Test
+  void aRepairedDissenterThatNeedsASnapshotEndsTheMismatch() {
+    Replica leader = new Replica(1, 111, 0);
+    leader.dispute = new HashMismatch(2, Map.of(2L, true));
+    Replica repaired = new Replica(2, 111, 0);
+    repaired.lastCheckpoint = 2;
+    Replica third = new Replica(3, 111, 0);
+    third.inherited = true;
+    scheduler.advance(TimeUnit.SECONDS.toNanos(5));
+    List.of(leader, repaired, third).forEach(this::start);
+    comparisons.get(2L).stop(); // it only responds, because it has not caught up yet
+    scheduler.advance(TimeUnit.SECONDS.toNanos(3));
+    assertThat(comparisons.get(1L).maySendSnapshot(2)).isFalse();
+
+    scheduler.advance(TimeUnit.SECONDS.toNanos(3));
+
+    assertThat(comparisons.get(1L).maySendSnapshot(2)).isTrue();
+  }
+
   private Replica startDisputeBesideASilentVoter() {
     Replica first = new Replica(1, 111, 0);
     start(first);
@@ -138,6 +157,8 @@ class StateComparisonTest {
     private final long hash;
     private final long beginNs;
     private HashMismatch dispute = HashMismatch.NONE;
+    private long lastCheckpoint = Long.MAX_VALUE;
+    private boolean inherited;
 
     Replica(long id, long hash, int lagSeconds) {
       this.id = id;
@@ -153,6 +174,7 @@ class StateComparisonTest {
       }
       List<Checkpoint> checkpoints =
           LongStream.rangeClosed(1, TimeUnit.NANOSECONDS.toSeconds(loop.nowNs() - beginNs))
+              .limit(lastCheckpoint)
               .mapToObj(index -> new Checkpoint(index, hash))
               .toList();
       return new View(
@@ -180,7 +202,7 @@ class StateComparisonTest {
 
     @Override
     public boolean isInherited() {
-      return false;
+      return inherited;
     }
 
     @Override
